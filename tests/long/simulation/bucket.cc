@@ -27,6 +27,7 @@ std::string FormatObject(const std::string& name, const std::string& content, bo
 
 Status Bucket::Run(Files& local, const std::vector<std::string>& arguments,
                    const offsite::Sink& output, std::string_view input) {
+  if (!is_reachable) ++failures_;
   if (!is_reachable) return {Code::kUnavailable, "connection refused"};
   std::vector<std::string> words = arguments;
   std::erase_if(words, [](const std::string& word) { return word.starts_with("--"); });
@@ -54,6 +55,7 @@ Status Bucket::Run(Files& local, const std::vector<std::string>& arguments,
   const std::string name = ObjectName(path);
   const auto found = objects_.find(name);
   if (found == objects_.end()) return {Code::kNotFound, "object not found"};
+  if (found->second.is_damaged) ++failures_;
   if (command == "cat") return print(found->second.content);
   if (command == "lsjson") return print(FormatObject(name, found->second.content, true));
   EXPECT_EQ(command, "deletefile") << "the bucket does not implement this command";
@@ -72,6 +74,21 @@ bool Bucket::HasIntactCopy(const std::string& id) const {
   return copy != nullptr && !copy->is_damaged;
 }
 
+bool Bucket::HasReadableCopy(const std::string& id) const {
+  return HasIntactCopy(id) && FindCopy(id)->version > key_version_;
+}
+
+std::optional<std::string> Bucket::ReadCopy(const std::string& id) const {
+  const Object* copy = FindCopy(id);
+  if (copy == nullptr) return std::nullopt;
+  return key_ ? key_->Decrypt(copy->content) : copy->content;
+}
+
+std::string Bucket::ReplaceKey() {
+  key_version_ = last_version_;
+  return key_.emplace().recipient();
+}
+
 void Bucket::Truncate(const std::string& name) {
   Object& object = objects_.at(name);
   object = {object.content.substr(0, object.content.size() / 2 + 1), ++last_version_, true, true};
@@ -86,6 +103,8 @@ void Bucket::FlipByte(const std::string& name) {
 
 Status Bucket::Put(Files& local, const Files::Path& from, const std::string& name) {
   WARDEN_ASSIGN_OR_RETURN(std::string content, local.ReadAll(from, std::string::npos));
+  const std::string id = name.substr(0, name.find('.'));
+  if (HasIntactCopy(id) && !HasReadableCopy(id)) renewed_.insert(id);
   objects_[name] = {.content = std::move(content), .version = ++last_version_};
   if (!name.ends_with(".json") && std::exchange(truncates_next_snapshot, false)) Truncate(name);
   return {};

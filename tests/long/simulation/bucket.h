@@ -4,11 +4,14 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "exporter/offsite/rclone.h"
+#include "tests/long/simulation/age_key.h"
 
 namespace warden::simulation {
 
@@ -36,6 +39,16 @@ class Bucket {
   // The snapshot of a backup whose manifest is here too, or nullptr.
   const Object* FindCopy(const std::string& id) const;
   bool HasIntactCopy(const std::string& id) const;
+  bool HasReadableCopy(const std::string& id) const;  // intact, and not for a lost key
+  bool WasRenewed(const std::string& id) const { return renewed_.contains(id); }  // for a new key
+  // The stored snapshot, decrypted with the current key if need be.
+  std::optional<std::string> ReadCopy(const std::string& id) const;
+  // How many calls have failed, or have returned damaged data.
+  int failures() const { return failures_; }
+
+  bool has_key() const { return key_.has_value(); }
+  // Destroys the private key, and returns the public key of a new one.
+  std::string ReplaceKey();
   void Truncate(const std::string& name);
   void FlipByte(const std::string& name);
 
@@ -47,6 +60,10 @@ class Bucket {
 
   std::map<std::string, Object> objects_;
   std::uint64_t last_version_ = 0;
+  int failures_ = 0;
+  std::optional<AgeKey> key_;
+  std::uint64_t key_version_ = 0;  // the objects up to this version are older than the key
+  std::set<std::string> renewed_;
 };
 
 }  // namespace warden::simulation

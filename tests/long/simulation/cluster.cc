@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "exporter/base/json.h"
+#include "exporter/mvcc/hashes.h"
+#include "tests/unit/support/memory_file.h"
 
 namespace warden::simulation {
 namespace {
@@ -145,6 +147,11 @@ void Cluster::Restore(const Keys& keys) {
   Publish();
 }
 
+void Cluster::SetCorruption(Corruption corruption) {
+  corruption_ = corruption;
+  Publish();
+}
+
 void Cluster::RecordState() {
   states_[{id_, revision_, digest_}] = ++state_;
 }
@@ -175,6 +182,25 @@ void Cluster::Publish() {
   const testing::BoltFile file(buckets, {.page_size = 1024});
   database_bytes_ = std::ssize(file.bytes());
   client_->SetDatabase(file.bytes());
+  PublishHashes(file.bytes());
+}
+
+void Cluster::PublishHashes(const std::string& database) {
+  const testing::MemoryFile file(database);
+  const std::int64_t compacted = compacted_ > 0 ? compacted_ : -1;
+  const Result<std::uint32_t> hash =
+      mvcc::HashKv(*mvcc::KeySpace::Open(file, database.size()), revision_, compacted, {});
+  for (std::uint32_t member = 1; member <= 3; ++member) {
+    const bool differs = corruption_ == Corruption::kAllMembersDiffer ||
+                         (corruption_ == Corruption::kOneMemberDiffers && member == 3);
+    const etcd::KvHash answer{.cluster_id = id_,
+                              .member_id = testing::kMemberIds.at(member),
+                              .hash = (hash.ok() ? *hash : 0) + (differs ? member : 0),
+                              .compact_revision = compacted,
+                              .revision = revision_,
+                              .current_revision = revision_};
+    client_->SetHash(testing::HostOf(static_cast<int>(member)) + ":2379", {.value = answer});
+  }
 }
 
 etcd::ClusterView Cluster::MakeView() const {
@@ -186,6 +212,9 @@ etcd::ClusterView Cluster::MakeView() const {
     status.revision = revision_;
     status.db_bytes = database_bytes_;
     status.db_in_use_bytes = database_bytes_;
+    if (corruption_ == Corruption::kAlarm) {
+      status.alarms = {{.member_id = testing::kMemberIds[3], .type = etcd::AlarmType::kCorrupt}};
+    }
   }
   return view;
 }

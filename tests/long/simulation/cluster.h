@@ -20,6 +20,15 @@ using Keys = std::map<std::string, std::string>;
 // Counts all changes. Unlike a revision, it also grows across wipes and restores.
 using StateNumber = std::int64_t;
 
+// The members always send the right keys. Only what they report about each other changes.
+enum class Corruption {
+  kNone,
+  kAlarm,
+  kFailedCheck,       // the daemon's periodic comparison of the hashes
+  kOneMemberDiffers,  // only a backup shows this, and a quorum still confirms its snapshot
+  kAllMembersDiffer,  // only a backup shows this, and its snapshot is quarantined
+};
+
 class Cluster final : public etcd::Watcher {
  public:
   explicit Cluster(const Clock& clock);
@@ -32,9 +41,11 @@ class Cluster final : public etcd::Watcher {
   void Wipe();
   // The cluster gets these keys, a new ID and a bumped revision.
   void Restore(const Keys& keys);
+  void SetCorruption(Corruption corruption);
 
   std::uint64_t id() const { return id_; }
   std::int64_t revision() const { return revision_; }
+  Corruption corruption() const { return corruption_; }
   StateNumber state() const { return state_; }
   std::vector<std::string> ListKeys() const;
   std::int64_t database_bytes() const { return database_bytes_; }
@@ -63,6 +74,7 @@ class Cluster final : public etcd::Watcher {
   void RecordState();
   void Clear(std::int64_t revision);
   etcd::ClusterView MakeView() const;
+  void PublishHashes(const std::string& database);
 
   const Clock& clock_;
   const std::shared_ptr<testing::FakeCluster> client_ = std::make_shared<testing::FakeCluster>();
@@ -70,6 +82,7 @@ class Cluster final : public etcd::Watcher {
   std::int64_t revision_ = 1;
   std::int64_t compacted_ = 0;
   int starts_ = 0;
+  Corruption corruption_ = Corruption::kNone;
   std::map<std::string, testing::KeyValueFields> live_;
   std::vector<Record> records_;
   std::uint64_t digest_ = 0;  // of live_

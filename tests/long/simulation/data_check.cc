@@ -6,7 +6,13 @@
 
 namespace warden::simulation {
 
+void DataCheck::NoteWipe() {
+  before_wipe_ = {newest_state_, scene_.cluster.state()};
+  unnoticed_.reset();
+}
+
 void DataCheck::NoteRestore() {
+  unnoticed_.reset();
   // The next start can still complete a later backup that a crash has interrupted.
   StateRange range{newest_state_, scene_.cluster.state()};
   // If the clock went back and the cluster was wiped, neither dates nor revisions tell which backup
@@ -14,7 +20,7 @@ void DataCheck::NoteRestore() {
   const StoredBackup* latest = nullptr;
   const StoredBackup* highest = nullptr;
   for (const auto& [id, stored] : scene_.inventory.Scan()) {
-    if (stored.manifest.cluster_id != scene_.cluster.id() || !stored.restores) continue;
+    if (stored.manifest.cluster_id != scene_.cluster.id() || !stored.is_good()) continue;
     latest = &stored;
     if (highest == nullptr || stored.manifest.revision >= highest->manifest.revision)
       highest = &stored;
@@ -28,9 +34,44 @@ void DataCheck::NoteRestore() {
   if (before_restores_.size() > 2) before_restores_.pop_front();
 }
 
-void DataCheck::NoteMassDeletion(StateNumber backed_up, StateNumber state_before) {
-  const WallTime until = scene_.clock.Now() + std::chrono::days(7) - std::chrono::minutes(10);
-  before_deletions_.push_back({backed_up, state_before, until});
+void DataCheck::NoteMassDeletion() {
+  troubles_.NoteMassDeletion();
+  if (!scene_.host.config().archive) return;  // its `mass_deletion` setting defines one
+  unnoticed_ = {.before = {newest_state_, scene_.cluster.state()},
+                .keys_backed_up = newest_keys_,
+                .revision = scene_.cluster.revision() + 1,
+                .at = scene_.clock.Steady(),
+                .daemon_starts = scene_.host.starts()};
+}
+
+void DataCheck::NoticeDeletion(std::string_view how) {
+  scene_.report.Count(fmt::format("event: mass deletion that {}", how));
+  troubles_.Begin("a mass deletion", unnoticed_->at);
+  StateRange range = unnoticed_->before;
+  range.until = scene_.clock.Now() - (scene_.clock.Steady() - unnoticed_->at) +
+                std::chrono::days(7) - std::chrono::minutes(10);
+  before_deletions_.push_back(range);
+  unnoticed_.reset();
+}
+
+void DataCheck::NoteNewBackup(const StoredBackup& stored) {
+  troubles_.NoteBackup(stored);
+  if (stored.manifest.is_assembled() || !stored.is_good()) return;
+  seen_.insert(stored.manifest.id);
+  if (stored.state < newest_state_) return;
+  newest_state_ = stored.state;
+  newest_keys_ = stored.keys;
+  if (!unnoticed_ || stored.state <= unnoticed_->before.last) return;
+  const std::size_t had = unnoticed_->keys_backed_up;
+  const std::size_t drop = had - std::min(had, stored.keys);
+  if (drop < scene_.host.config().archive->mass_deletion || 10 * drop < had) {
+    return unnoticed_.reset();
+  }
+  NoticeDeletion("only the backups show");
+}
+
+bool DataCheck::IsArchived(std::int64_t revision) const {
+  return std::ranges::count(archived_, revision, &ArchivedRevision::revision) > 0;
 }
 
 void DataCheck::ForgetArchivedRevisions() {
@@ -41,21 +82,27 @@ void DataCheck::ForgetArchivedRevisions() {
 void DataCheck::RequireState(const StoredBackups& backups, const StateRange& range,
                              std::string_view rule) const {
   const bool is_kept = std::ranges::any_of(backups, [&](const auto& each) {
-    return range.first <= each.second.state && each.second.state <= range.last;
+    return !each.second.is_quarantined() && range.first <= each.second.state &&
+           each.second.state <= range.last;
   });
   scene_.report.Require(is_kept || range.first == 0, rule, std::to_string(range.first));
 }
 
-void DataCheck::CheckBackups() {
+void DataCheck::CheckBackups(Task task) {
   Report& report = scene_.report;
   const config::RetentionConfig& retention = *scene_.host.config().retention;
   const WallTime now = scene_.clock.Now();
   const StoredBackups& backups = scene_.inventory.Scan();
+  // The keeper has had its turn since the deletion reached the archive.
+  if (const archive::Recorded archived = scene_.host.archived();
+      unnoticed_ && task == Task::kKeepArchive &&
+      unnoticed_->daemon_starts == scene_.host.starts() && archived.after < unnoticed_->revision &&
+      unnoticed_->revision <= archived.received) {
+    NoticeDeletion("the archive sees");
+  }
   for (const auto& [id, stored] : backups) {
     report.Require(stored.restores || destroyed_.contains(id), "every listed backup restores", id);
-    if (stored.manifest.is_assembled()) continue;
-    seen_.insert(id);
-    newest_state_ = std::max(newest_state_, stored.state);
+    if (listed_.insert(id).second) NoteNewBackup(stored);
     // Without the new setting, an alert's pin is as binding as it was in earlier versions.
     if (retention.keep_incidents > 0) continue;
     for (const backup::Hold& hold : stored.manifest.holds) {
@@ -68,13 +115,19 @@ void DataCheck::CheckBackups() {
   auto newest = seen_.rbegin();
   for (int i = 0; i < retention.keep_verified_min && newest != seen_.rend(); ++i, ++newest) {
     // An assembled backup is verified too, and can be newer.
-    const auto newer = std::distance(backups.upper_bound(*newest), backups.end());
+    const auto newer = std::count_if(backups.upper_bound(*newest), backups.end(),
+                                     [](const auto& each) { return each.second.is_good(); });
     report.Require(backups.contains(*newest) || newer >= retention.keep_verified_min,
                    "the newest verified backups stay", *newest);
   }
   std::erase_if(pins_, [&](const auto& pin) { return pin.second <= now; });
   for (const auto& [id, until] : pins_) {
     report.Require(backups.contains(id), "a pinned backup stays", id);
+  }
+  std::erase_if(sources_, [&](const auto& source) { return source.second <= now; });
+  for (const auto& [id, until] : sources_) {
+    report.Require(backups.contains(id) && backups.at(id).local_bytes > 0,
+                   "the source of a restore stays on the disk", id);
   }
   RequireState(backups, before_wipe_, "the last backup before a wipe stays");
   for (const StateRange& range : before_restores_) {
@@ -89,7 +142,7 @@ void DataCheck::CheckBackups() {
 void DataCheck::CheckNewBackup() {
   const std::vector<std::string>& ids = scene_.host.last_job().backup_ids;
   if (ids.empty()) return;
-  base_revision_ = scene_.cluster.revision();
+  if (scene_.host.has_last_job_succeeded()) base_revision_ = scene_.cluster.revision();
   const StoredBackups& backups = scene_.inventory.Scan();
   const bool is_ready = std::ranges::any_of(ids, [&](const std::string& id) {
     const auto found = backups.find(id);
@@ -97,6 +150,11 @@ void DataCheck::CheckNewBackup() {
            found->second.state == scene_.cluster.state();
   });
   scene_.report.Require(is_ready, "a new backup is a plain file with the current keys", ids.back());
+  const Corruption corruption = scene_.cluster.corruption();
+  const bool is_trusted =
+      corruption == Corruption::kNone || corruption == Corruption::kOneMemberDiffers;
+  scene_.report.Require(scene_.host.has_last_job_succeeded() == is_trusted,
+                        "only the snapshots of a corrupt cluster are quarantined", ids.back());
 }
 
 void DataCheck::CheckCopyDeletion(const std::string& name) {
@@ -156,7 +214,7 @@ void DataCheck::CheckBounds() {
   Ids recent_bases;
   for (const auto& [id, stored] : backups) {
     const backup::Manifest& manifest = stored.manifest;
-    if (manifest.created > now || destroyed_.contains(id)) continue;
+    if (manifest.created > now || !stored.is_good()) continue;
     const bool is_base = stored.IsHeldBy("archive", now);
     if (stored.IsHeldBy("alert", now) || stored.IsHeldBy("webhook", now)) {
       alert_pins.insert(manifest.job_id);

@@ -4,30 +4,34 @@
 
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "tests/long/simulation/space_check.h"
+#include "tests/long/simulation/troubles.h"
 
 namespace warden::simulation {
 
 class DataCheck {
  public:
-  explicit DataCheck(const Scene& scene) : scene_(scene) {}
+  DataCheck(const Scene& scene, Troubles& troubles) : scene_(scene), troubles_(troubles) {}
 
   void NotePin(const std::string& id, WallTime until) { pins_[id] = until; }
   void NoteUnpin(const std::string& id) { pins_.erase(id); }
-  void NoteWipe() { before_wipe_ = {newest_state_, scene_.cluster.state()}; }
+  // The file itself must stay, because a restore reads it while etcd is stopped.
+  void NoteRestoreSource(const std::string& id, WallTime until) { sources_[id] = until; }
+  void NoteWipe();
   void NoteLossEnded() { before_wipe_ = {}; }
   void NoteRestore();
-  StateNumber newest_state() const { return newest_state_; }
-  void NoteMassDeletion(StateNumber backed_up, StateNumber state_before);
+  // Call it just before the keys are deleted.
+  void NoteMassDeletion();
   // The simulation has destroyed the only copy of an offloaded backup.
   void NoteDestroyed(const std::string& id) { destroyed_.insert(id); }
   // After a wipe, a restore, a clock step or a cut, the recovery window starts again.
   void ForgetArchivedRevisions();
+  bool IsArchived(std::int64_t revision) const;
 
-  void CheckBackups();  // after each task, even one that crashed
+  void CheckBackups(Task task);  // after each task, even one that crashed
   void CheckNewBackup();
   void CheckCopyDeletion(const std::string& name);
   void CheckArchive(bool restores);  // after each step
@@ -44,14 +48,29 @@ class DataCheck {
     std::int64_t revision = 0;
     SteadyTime at;
   };
+  // A mass deletion that the host has had no chance to notice yet.
+  struct UnnoticedDeletion {
+    StateRange before;
+    std::size_t keys_backed_up = 0;
+    std::int64_t revision = 0;
+    SteadyTime at;
+    int daemon_starts = 0;
+  };
+  void NoteNewBackup(const StoredBackup& stored);
+  void NoticeDeletion(std::string_view how);
   void RequireState(const StoredBackups& backups, const StateRange& range,
                     std::string_view rule) const;
 
   const Scene scene_;
-  Ids seen_;
+  Troubles& troubles_;
+  Ids listed_;  // at any time
+  Ids seen_;    // the good snapshots among them
   Ids destroyed_;
   std::map<std::string, WallTime> pins_;
+  std::map<std::string, WallTime> sources_;
   StateNumber newest_state_ = 0;  // that was backed up
+  std::size_t newest_keys_ = 0;
+  std::optional<UnnoticedDeletion> unnoticed_;
   StateRange before_wipe_;
   std::deque<StateRange> before_restores_;
   std::vector<StateRange> before_deletions_;

@@ -75,7 +75,16 @@ Bytes Disk::used() const {
 }
 
 Bytes Disk::available() const {
-  return std::max<Bytes>(0, capacity_ - foreign_ - used());
+  return std::max<Bytes>(0, capacity_ - foreign_ - in_snapshots_only_ - used());
+}
+
+void Disk::KeepSnapshots(bool keeps) {
+  snapshot_version_ = keeps ? ++last_version_ : 0;
+  in_snapshots_only_ = 0;
+}
+
+bool Disk::FreesSpace(const Path& path) const {
+  return Find(path) != nullptr && Find(path)->number > snapshot_version_;
 }
 
 const Disk::File* Disk::Find(const Path& path) const {
@@ -104,6 +113,7 @@ void Disk::CutPower(const testing::MemoryDisk::Survives& survives) {
 }
 
 void Disk::WriteBack() {
+  if (has_snapshots()) snapshot_version_ = last_version_;
   for (const auto& [path, inode] : tree_.names()) {
     if (inode) inode->Sync();
   }
@@ -162,6 +172,7 @@ Status Disk::RenameNew(const Path& from, const Path& to) {
 
 Status Disk::Remove(const Path& path) {
   WARDEN_RETURN_IF_ERROR(BeforeRemoval(path));
+  if (Find(path) != nullptr && !FreesSpace(path)) in_snapshots_only_ += Find(path)->size();
   tree_.Unlink(path);
   return {};
 }

@@ -34,6 +34,11 @@ class Disk final : public testing::FakeFiles {
   Bytes used() const;  // without the other program's share
   Bytes available() const;
   void SetForeignBytes(Bytes bytes) { foreign_ = bytes; }
+  // As on ZFS or btrfs: from now on, WriteBack also takes a snapshot of the file system, and a
+  // removed file that is in one keeps its space. Switching it off deletes the snapshots.
+  void KeepSnapshots(bool keeps);
+  bool has_snapshots() const { return snapshot_version_ > 0; }
+  bool FreesSpace(const Path& path) const;  // if it is removed; false if there is no such file
   const File* Find(const Path& path) const;
   // Visits the files in a directory and its subdirectories.
   void Walk(const Path& directory,
@@ -77,6 +82,8 @@ class Disk final : public testing::FakeFiles {
 
   const Bytes capacity_;
   Bytes foreign_ = 0;
+  std::uint64_t snapshot_version_ = 0;  // the files up to this number are in a snapshot
+  Bytes in_snapshots_only_ = 0;
   testing::MemoryDisk tree_;
   Mutex contents_mutex_;
   std::map<std::string, std::weak_ptr<int>> locks_;

@@ -20,16 +20,35 @@ void Year::PlayEvent() {
   if (IsLossOnRecord() && dice_.OneIn(2)) return dice_.OneIn(2) ? Restore() : AcceptLoss();
   if (replicas_.size() > 1 && dice_.OneIn(7))
     return dice_.OneIn(3) ? SwitchHostOff() : ReplaceHost();
-  static const std::vector<void (Year::*)()> events = {
-      &Year::Grow,       &Year::WriteIncompressibleData,
-      &Year::WriteStorm, &Year::FlapAlert,
-      &Year::FlapAlert,  &Year::RestartRepeatedly,
-      &Year::StepClock,  &Year::InterruptBucket,
-      &Year::DamageCopy, &Year::DamageCopy,
-      &Year::Wipe,       &Year::Restore,
-      &Year::Pin,        &Year::DeleteManyKeys,
-      &Year::FillDisk,   &Year::FillDisk};
-  (this->*dice_.Any(events))();
+  if (bucket_.has_key() && dice_.OneIn(8)) return LoseKey();
+  static const std::vector<void (Year::*)()> events = {&Year::Grow,
+                                                       &Year::WriteIncompressibleData,
+                                                       &Year::WriteStorm,
+                                                       &Year::FlapAlert,
+                                                       &Year::FlapAlert,
+                                                       &Year::RestartRepeatedly,
+                                                       &Year::StepClock,
+                                                       &Year::InterruptBucket,
+                                                       &Year::DamageCopy,
+                                                       &Year::DamageCopy,
+                                                       &Year::Wipe,
+                                                       &Year::Restore,
+                                                       &Year::Pin,
+                                                       &Year::DeleteManyKeys,
+                                                       &Year::DeleteManyKeys,
+                                                       &Year::FillDisk,
+                                                       &Year::FillDisk,
+                                                       &Year::CorruptCluster,
+                                                       &Year::CorruptCluster,
+                                                       &Year::GrowOtherProgram,
+                                                       &Year::PlanRestore,
+                                                       &Year::RecoverRevision,
+                                                       &Year::SnapshotFileSystem};
+  // Like cards, so that even a few years have every kind.
+  if (deck_.empty()) dice_.Shuffle(deck_ = events);
+  const auto event = deck_.back();
+  deck_.pop_back();
+  (this->*event)();
 }
 
 void Year::Grow() {
@@ -89,12 +108,15 @@ void Year::StepClock() {
     clock_.StepWall(by);
     for (const auto& replica : replicas_) {
       replica->has_clock_stepped = true;
+      replica->policy_check.ForgetThinned();
       replica->data_check.ForgetArchivedRevisions();
     }
     report_.Count("event: clock step", fmt::format("{:.0f}s", ToSeconds(by)));
   };
   const Nanoseconds by = dice_.OneIn(2) ? size : -size;
   step(by);
+  // No backup has confirmed the new time yet.
+  if (dice_.OneIn(4)) dice_.OneIn(2) ? PlanRestore() : CorruptCluster();
   for (int i = dice_.Between(1, 2); i > 0; --i) ScheduledStep(hours(1));
   if (!dice_.OneIn(3)) step(-by);
   if (dice_.OneIn(5)) Wipe();
@@ -105,6 +127,7 @@ void Year::InterruptBucket() {
   report_.Count("event: bucket outage");
   bucket_.is_reachable = false;
   After(dice_.Between(2, 10), [this] { bucket_.is_reachable = true; });
+  if (dice_.OneIn(2)) SqueezeDisk();
 }
 
 void Year::DamageCopy() {
@@ -128,9 +151,15 @@ void Year::DamageCopy() {
   }
   for (const auto& replica : replicas_) {
     for (const auto& [id, stored] : replica->inventory.Scan()) {
-      if (name.starts_with(id) && stored.local_bytes == 0) replica->data_check.NoteDestroyed(id);
+      if (name.starts_with(id) && stored.local_bytes == 0) NoteDestroyed(*replica, id);
     }
   }
+}
+
+void Year::NoteDestroyed(Replica& replica, const std::string& id) {
+  report_.Count("event: an offloaded backup is destroyed", id);
+  replica.data_check.NoteDestroyed(id);
+  replica.policy_check.ForgetThinned();
 }
 
 void Year::Wipe() {
@@ -139,11 +168,14 @@ void Year::Wipe() {
   for (const auto& replica : replicas_) {
     // A restored cluster that is empty before its first backup is refused as foreign until adopted.
     const StoredBackups& backups = replica->inventory.Scan();
-    if (!backups.empty() && backups.rbegin()->second.manifest.cluster_id != cluster_.id()) {
-      Operate(*replica, [](Disk& disk, const Files::Path& directory) {
+    const auto newest = std::find_if(backups.rbegin(), backups.rend(),
+                                     [](const auto& each) { return each.second.is_good(); });
+    if (newest != backups.rend() && newest->second.manifest.cluster_id != cluster_.id()) {
+      Operate(*replica, [this](Disk& disk, const Files::Path& directory) {
         // The date stays, because a later one would also vouch for the wipe.
-        backup::RestoredCluster adopted =
-            backup::Lineage::Load(disk, directory)->restores().front();
+        const backup::Lineage lineage = *backup::Lineage::Load(disk, directory);
+        backup::RestoredCluster adopted = *std::ranges::find(lineage.restores(), cluster_.id(),
+                                                             &backup::RestoredCluster::cluster_id);
         adopted.revision = 0;
         return backup::AddRestored(disk, directory, adopted);
       });
@@ -178,7 +210,10 @@ void Year::Wipe() {
 
 void Year::Restore() {
   const std::string id = PickBackup();
-  if (id.empty()) return;
+  if (!id.empty()) RestoreFrom(id);
+}
+
+void Year::RestoreFrom(const std::string& id) {
   report_.Count("event: restore", id);
   for (const auto& replica : replicas_) {
     replica->data_check.NoteRestore();
@@ -197,6 +232,7 @@ void Year::Restore() {
                                   .plan_id = {},
                                   .at = clock_.Now()});
     });
+    replica->troubles.Begin("a restore");
   }
   if (IsLossOnRecord()) AcceptLoss();  // as health::DataWatch does when it sees the restore
 }
@@ -205,6 +241,7 @@ void Year::AcceptLoss() {
   report_.Count("event: data loss ends");
   for (const auto& replica : replicas_) {
     replica->data_check.NoteLossEnded();
+    replica->troubles.Tolerate("an adoption");
     Operate(*replica, [this](Disk& disk, const Files::Path& directory) {
       return backup::AcceptLoss(disk, directory, false, clock_.Now()).status();
     });
@@ -218,18 +255,21 @@ void Year::DeleteManyKeys() {
   keys.resize(keys.size() * 2 / 3);
   // Some writes are newer than the last backup, so only the archive has the exact state.
   Step(hours(1), [this] { Write(1); });
-  const StateNumber before = cluster_.state();
-  const StateNumber backed_up = chosen_->data_check.newest_state();
-  bool was_watching = false;
+  // Without room, the archive stops. By the time it resumes, the deletion may be compacted.
+  const bool is_archive_stopped = dice_.OneIn(2);
+  if (is_archive_stopped) {
+    LeaveForBackups(*chosen_, -2 * kMargin);
+    Step(hours(1), [this] { Write(8); });
+  }
   Step(hours(1), [&] {
     report_.Count("event: mass deletion");
-    was_watching = chosen_->host.archived().received == cluster_.revision();
+    for (const auto& replica : replicas_) replica->data_check.NoteMassDeletion();
     cluster_.Delete(keys);
+    const std::vector<std::string> rest = cluster_.ListKeys();
+    for (int i = is_archive_stopped ? 8 : 0; i > 0; --i) Put(dice_.Any(rest));
   });
-  // Only a running archive can notice a mass deletion.
-  if (was_watching && chosen_->host.archived().received == cluster_.revision()) {
-    chosen_->data_check.NoteMassDeletion(backed_up, before);
-  }
+  if (is_archive_stopped || dice_.OneIn(2)) SqueezeDisk();
+  ScheduledStep(hours(1));
   ScheduledStep(hours(1));
 }
 
@@ -245,7 +285,12 @@ void Year::Pin() {
   chosen_->data_check.NotePin(id, hold.until.value_or(WallTime::max()));
   if (hold.until) return;
   After(dice_.Between(5, 40), [this, id, replica = chosen_] {
-    if (!replica->inventory.Scan().contains(id)) return;
+    const StoredBackups& backups = replica->inventory.Scan();
+    if (!backups.contains(id)) return;
+    // `backup unpin` removes every pin, and the operator does not want to lose these.
+    for (const char* by : {"mass deletion", "archive, before", "assemble", "restore plan"}) {
+      if (backups.at(id).IsHeldBy(by, clock_.Now())) return;
+    }
     report_.Count("event: unpin", id);
     replica->data_check.NoteUnpin(id);
     Operate(*replica, [&](Disk& disk, const Files::Path& directory) {
@@ -255,23 +300,33 @@ void Year::Pin() {
 }
 
 void Year::FillDisk() {
-  // Usually it leaves about what the backups have now, where the decisions are hardest.
-  Bytes room = chosen_->host.disk().used() * dice_.Between(40, 120) / 100;
-  if (dice_.OneIn(3)) room = dice_.Any<Bytes>({-kMargin / 2, -2 * kMargin, -kCapacity});
+  SqueezeDisk();
+  if (dice_.OneIn(3)) {
+    LeaveForBackups(*chosen_, dice_.Any<Bytes>({-kMargin / 2, -2 * kMargin, -kCapacity}));
+  }
+  if (dice_.OneIn(2)) ScheduledStep(hours(1));
+}
+
+void Year::SqueezeDisk() {
+  const Bytes room =
+      cluster_.database_bytes() + chosen_->host.disk().used() * dice_.Between(45, 100) / 100;
   report_.Count("event: another program fills the disk", std::to_string(room));
   LeaveForBackups(*chosen_, room);
+  FreeDiskLater();
+}
+
+void Year::FreeDiskLater() {
   chosen_->is_disk_filled = true;
   After(dice_.Between(1, 5), [this, replica = chosen_] {
     replica->is_disk_filled = false;
     LeaveForBackups(*replica, replica->usual_room);
   });
-  if (dice_.OneIn(2)) ScheduledStep(hours(1));
 }
 
 std::string Year::PickBackup() {
   std::vector<std::string> ids;
   for (const auto& [id, stored] : chosen_->inventory.Scan()) {
-    if (stored.restores) ids.push_back(id);
+    if (stored.is_good()) ids.push_back(id);
   }
   return ids.empty() ? "" : dice_.Any(ids);
 }

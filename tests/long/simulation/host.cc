@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/archive/assemble.h"
 #include "exporter/archive/follower.h"
 #include "exporter/archive/keeper.h"
 #include "exporter/archive/pulses.h"
@@ -20,8 +21,8 @@ namespace {
 
 class ObservedWindow final : public backup::ArchiveWindow {
  public:
-  ObservedWindow(ArchiveWindow& window, Host::CutObserver on_cut)
-      : window_(window), on_cut_(std::move(on_cut)) {}
+  ObservedWindow(ArchiveWindow& window, std::function<void()> on_cut, std::set<std::string>& bases)
+      : window_(window), on_cut_(std::move(on_cut)), bases_(bases) {}
 
   Result<std::vector<backup::ArchiveCut>> ListCuts() override {
     WARDEN_ASSIGN_OR_RETURN(std::vector<backup::ArchiveCut> cuts, window_.ListCuts());
@@ -29,15 +30,16 @@ class ObservedWindow final : public backup::ArchiveWindow {
     for (const backup::ArchiveCut& cut : cuts) bases_.insert(cut.base);
     return cuts;
   }
+  Status NoticeUnseenDeletion() override { return window_.NoticeUnseenDeletion(); }
   Status CutBefore(const std::string& base) override {
-    on_cut_(bases_);
+    on_cut_();
     return window_.CutBefore(base);
   }
 
  private:
   ArchiveWindow& window_;
-  const Host::CutObserver on_cut_;
-  std::set<std::string> bases_;
+  const std::function<void()> on_cut_;
+  std::set<std::string>& bases_;
 };
 
 }  // namespace
@@ -91,6 +93,7 @@ void Host::Run(Task task) {
   if (task == Task::kKeepArchive && daemon_->keeper) daemon_->keeper->Run({});
   if (task == Task::kBackUp) RunNextJob();
   if (task == Task::kMaintain) daemon_->engine->Maintain(daemon_->settings, history_, {});
+  if (task == Task::kMaintain || task == Task::kStart) has_new_backup_ = false;
   if (task == Task::kCopy && daemon_->copier) {
     const Status copied = daemon_->copier->CopyPending({.at = SteadyTime::max(), .stop = {}});
     if (!copied.ok()) env_.log.Log(LogLevel::kError, "cannot copy backups", {{"error", copied}});
@@ -103,6 +106,11 @@ void Host::Kill() {
   daemon_.reset();
   disk_.CrashAfter(0);
   disk_.Recover();
+}
+
+void Host::SetRecipient(const std::string& recipient) {
+  Kill();
+  config_.backup->destinations.front().age_recipients = {recipient};
 }
 
 void Host::Enqueue(const backup::Trigger& trigger, const backup::Order& order) {
@@ -125,12 +133,16 @@ void Host::Start() {
   }
   ++starts_;
   daemon_ = std::make_unique<Daemon>(*std::move(catalogue), config(), env_);
-  daemon_->engine.emplace(config_.name, daemon_->catalogue,
-                          backup::WorkerContext{env_, instruments_, Milliseconds(0)},
-                          [] { return false; });
+  daemon_->engine.emplace(
+      config_.name, daemon_->catalogue,
+      backup::WorkerContext{env_, instruments_, Milliseconds(0), Milliseconds(0)},
+      [] { return false; });
   backup::Settings& settings = daemon_->settings;
   settings.cluster = cluster_.client();
   settings.config = config();
+  settings.distrust = [this] {
+    return cluster_.corruption() == Corruption::kFailedCheck ? "the hashes differ" : "";
+  };
   if (config().archive) StartArchive();
   if (config().destinations.empty()) return;
 
@@ -166,20 +178,23 @@ void Host::StartArchive() {
     daemon_->store.NoteDatabaseSize(static_cast<std::uint64_t>(cluster_.database_bytes()));
     return archive::ClusterSettings();
   };
-  daemon_->keeper.emplace(archive::KeeperContext{.env = env_,
-                                                 .cluster = config_.name,
-                                                 .catalogue = directory(),
-                                                 .board = daemon_->board,
-                                                 .keep_within = config().archive->keep_within,
-                                                 .base_age_max = config().archive->keep_within / 4 *
-                                                                 (config().lock ? 1 : 5),
-                                                 .ask_for_backup = ask_for_backup,
-                                                 .keys = [] { return DigestKeys(); },
-                                                 .read_settings = read_settings,
-                                                 .activity = &daemon_->activity,
-                                                 .mass_deletion = config().archive->mass_deletion},
-                          daemon_->store);
-  daemon_->window = std::make_shared<ObservedWindow>(*daemon_->keeper, on_cut);
+  daemon_->keeper.emplace(
+      archive::KeeperContext{
+          .env = env_,
+          .cluster = config_.name,
+          .catalogue = directory(),
+          .board = daemon_->board,
+          .keep_within = config().archive->keep_within,
+          .base_age_max = config().archive->keep_within / 4 * (config().lock ? 1 : 5),
+          .ask_for_backup = ask_for_backup,
+          .keys = [] { return DigestKeys(); },
+          .read_settings = read_settings,
+          .activity = &daemon_->activity,
+          .mass_deletion = config().archive->mass_deletion,
+          .are_copies_pruned =
+              std::ranges::any_of(config().destinations, offsite::CanHoldOffloaded)},
+      daemon_->store);
+  daemon_->window = std::make_shared<ObservedWindow>(*daemon_->keeper, on_cut, cut_bases_);
   daemon_->settings.reclaim.archive = daemon_->window;
   daemon_->settings.on_kept = [this] { daemon_->keeper->Wake(); };
 }
@@ -206,6 +221,7 @@ void Host::RunNextJob() {
     if (job.backup_ids.empty()) return;  // the next start resumes it
     job.state = backup::JobState::kSucceeded;
   }
+  has_new_backup_ = has_new_backup_ || job.state == backup::JobState::kSucceeded;
   queue_.pop_front();
   history_.push_back(std::move(job));
 }
@@ -218,16 +234,30 @@ void Host::TraceCopies() {
   }
 }
 
-Result<std::string> Host::RestoreRevision(std::int64_t revision) {
-  const archive::ArchiveStore store(disk_, directory());
-  WARDEN_ASSIGN_OR_RETURN(const auto reader, archive::ArchiveReader::Open(&store, nullptr, {}));
+Result<archive::FoundMoment> Host::FindRevision(const archive::ArchiveReader& reader,
+                                                std::int64_t revision) {
   WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing, backup::ListAbridged(disk_, directory()));
   const auto open = [this](const backup::Manifest& base) {
     return archive::OpenBase(disk_, directory(), base, {}, {});
   };
-  WARDEN_ASSIGN_OR_RETURN(const archive::FoundMoment moment,
-                          archive::FindMoment({reader, listing.backups, open, env_.clock.Now()},
-                                              {.revision = revision}));
+  return archive::FindMoment({reader, listing.backups, open, env_.clock.Now()},
+                             {.revision = revision});
+}
+
+Result<std::string> Host::AssembleRevision(std::int64_t revision) {
+  const archive::ArchiveStore store(disk_, directory());
+  WARDEN_ASSIGN_OR_RETURN(const auto reader, archive::ArchiveReader::Open(&store, nullptr, {}));
+  WARDEN_ASSIGN_OR_RETURN(const archive::FoundMoment moment, FindRevision(reader, revision));
+  if (!moment.is_replayed()) return std::string();
+  WARDEN_ASSIGN_OR_RETURN(const backup::Manifest assembled,
+                          archive::AssembleBackup(directory(), reader, moment, {.env = env_}));
+  return assembled.id;
+}
+
+Result<std::string> Host::RestoreRevision(std::int64_t revision) {
+  const archive::ArchiveStore store(disk_, directory());
+  WARDEN_ASSIGN_OR_RETURN(const auto reader, archive::ArchiveReader::Open(&store, nullptr, {}));
+  WARDEN_ASSIGN_OR_RETURN(const archive::FoundMoment moment, FindRevision(reader, revision));
   env_.log.Log(LogLevel::kDebug, "restoring",
                {{"base", moment.base.manifest.id}, {"base_revision", moment.position.revision}});
   const TemporaryFile output(disk_, directory().parent_path() / "restored.db");

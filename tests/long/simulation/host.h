@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/archive/moment.h"
 #include "exporter/archive/standing.h"
 #include "exporter/backup/jobs.h"
 #include "exporter/base/env.h"
@@ -30,20 +31,27 @@ class Host {
        const Clock& clock, Logger& log);
   ~Host();
 
-  // Called before the engine shortens the archive, with the bases of all possible cuts.
-  using CutObserver = std::function<void(const std::set<std::string>&)>;
-  CutObserver on_cut;
+  std::function<void()> on_cut;  // called before the engine shortens the archive
 
   // Only kStart may run while the daemon is down, and kBackUp needs a queued job.
   void Run(Task task);
   // Ends the daemon without letting it write anything.
   void Kill();
+  // Changes the public key for the copies, which takes a restart.
+  void SetRecipient(const std::string& recipient);
   void Enqueue(const backup::Trigger& trigger, const backup::Order& order);
 
   bool is_running() const { return daemon_ != nullptr; }
   bool has_queued_job() const { return !queue_.empty(); }
   const backup::Job& last_job() const { return history_.back(); }
+  bool has_last_job_succeeded() const {
+    return !history_.empty() && last_job().state == backup::JobState::kSucceeded;
+  }
+  bool has_new_backup() const { return has_new_backup_; }  // since the last kMaintain or start
+  int starts() const { return starts_; }
   archive::Recorded archived() const;
+  // The backups that a shorter archive window could start from, when the engine last asked.
+  const std::set<std::string>& cut_bases() const { return cut_bases_; }
   const config::BackupConfig& config() const { return *config_.backup; }
   const Files::Path& directory() const { return config().directory; }
   Disk& disk() { return disk_; }
@@ -52,6 +60,9 @@ class Host {
   void TraceCopies();
   // Point-in-time recovery from the local files. Returns the snapshot.
   Result<std::string> RestoreRevision(std::int64_t revision);
+  // The same, but adds it to the backups as `recover` does. Returns its ID, or "" if a backup
+  // already has that revision.
+  Result<std::string> AssembleRevision(std::int64_t revision);
 
  private:
   struct Daemon;
@@ -59,6 +70,8 @@ class Host {
   void StartArchive();
   void Follow();
   void RunNextJob();
+  Result<archive::FoundMoment> FindRevision(const archive::ArchiveReader& reader,
+                                            std::int64_t revision);
 
   config::ClusterConfig config_;
   Disk disk_;
@@ -71,6 +84,8 @@ class Host {
   std::vector<backup::Job> history_;
   std::uint32_t jobs_ = 0;
   int starts_ = 0;
+  bool has_new_backup_ = false;
+  std::set<std::string> cut_bases_;
   std::unique_ptr<Daemon> daemon_;
 };
 

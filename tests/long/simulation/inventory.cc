@@ -79,8 +79,8 @@ const StoredBackups& Inventory::Scan() {
     }
     stored.is_plain = files.plain != nullptr;
     stored.local_bytes = 0;
-    const Bucket::Object* copy = bucket_.FindCopy(id);
-    std::pair<bool, std::uint64_t> version(false, copy == nullptr ? 0 : copy->version);
+    std::pair<bool, std::uint64_t> version(
+        false, bucket_.HasReadableCopy(id) ? bucket_.FindCopy(id)->version : 0);
     for (const Disk::File* file : {files.compressed, files.plain}) {
       if (file == nullptr) continue;
       stored.local_bytes += file->size();
@@ -94,6 +94,7 @@ const StoredBackups& Inventory::Scan() {
         keys ? cluster_.FindState(stored.manifest.cluster_id, revision, *keys) : std::nullopt;
     stored.restores = state.has_value();
     if (stored.state == 0) stored.state = state.value_or(0);
+    if (keys) stored.keys = keys->size();
   }
   return backups_;
 }
@@ -103,8 +104,17 @@ std::optional<Keys> Inventory::Restore(const std::string& id) const {
     const Disk::File* file = disk_.Find(directory_ / (id + suffix));
     if (file != nullptr) return ReadKeys(file->content);
   }
-  const Bucket::Object* copy = bucket_.FindCopy(id);
-  return copy == nullptr ? std::nullopt : ReadKeys(copy->content);
+  return RestoreCopy(id);
+}
+
+bool Inventory::CopyRestores(const std::string& id) const {
+  const std::optional<Keys> keys = RestoreCopy(id);
+  return keys && keys == Restore(id);
+}
+
+std::optional<Keys> Inventory::RestoreCopy(const std::string& id) const {
+  std::optional<std::string> snapshot = bucket_.ReadCopy(id);
+  return snapshot ? ReadKeys(*std::move(snapshot)) : std::nullopt;
 }
 
 }  // namespace warden::simulation

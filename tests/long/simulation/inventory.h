@@ -20,9 +20,12 @@ struct StoredBackup {
   bool is_plain = false;
   bool restores = false;  // to the keys that the cluster had at the manifest's revision
   StateNumber state = 0;
+  std::size_t keys = 0;
   std::uint64_t manifest_version = 0;
   std::pair<bool, std::uint64_t> snapshot_version;  // whether it is local, and its version there
 
+  bool is_quarantined() const { return !manifest.quarantined.empty(); }
+  bool is_good() const { return restores && !is_quarantined(); }
   // Whether it has an active pin whose owner starts with `by`.
   bool IsHeldBy(std::string_view by, WallTime now) const;
 };
@@ -39,8 +42,12 @@ class Inventory {
   // Reads the files that have changed since the last call.
   const StoredBackups& Scan();
   std::optional<Keys> Restore(const std::string& id) const;
+  // Whether the copy in the bucket has the keys that the local backup has.
+  bool CopyRestores(const std::string& id) const;
 
  private:
+  std::optional<Keys> RestoreCopy(const std::string& id) const;
+
   const Disk& disk_;
   const Files::Path directory_;
   const Bucket& bucket_;

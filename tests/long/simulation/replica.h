@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "tests/long/simulation/data_check.h"
+#include "tests/long/simulation/space_check.h"
 
 namespace warden::simulation {
 
@@ -18,8 +19,10 @@ struct Replica {
   Host host;
   Inventory inventory;
   const Scene scene;
-  SpaceCheck space_check{scene};
-  DataCheck data_check{scene};
+  Troubles troubles{scene};
+  PolicyCheck policy_check{scene, troubles};
+  SpaceCheck space_check{scene, policy_check};
+  DataCheck data_check{scene, troubles};
 
   int number = 0;
   bool is_switched_off = false;

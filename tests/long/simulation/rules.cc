@@ -15,7 +15,7 @@ Ids FindIncidentEnds(const StoredBackups& backups, int incidents_max, WallTime n
   std::optional<WallTime> newest;
   for (auto each = backups.rbegin(); each != backups.rend(); ++each) {
     const backup::Manifest& manifest = each->second.manifest;
-    if (manifest.created > now || !each->second.restores) continue;
+    if (manifest.created > now || each->second.is_quarantined()) continue;
     if (!newest) newest = manifest.created;
     const std::string& alert = manifest.trigger.alertname;
     if (alert.empty() || *newest - manifest.created > std::chrono::days(30)) continue;
@@ -54,12 +54,13 @@ Ids FindRetained(const StoredBackups& backups, const config::RetentionConfig& re
     const bool is_of_alert = !manifest.trigger.alertname.empty();
     if (stored.IsHeldBy("", now) || manifest.created > now) {
       ids.insert(id);
-    } else if (!is_of_alert || retention.keep_incidents == 0) {
+    } else if (!is_of_alert || retention.keep_incidents == 0 || stored.is_quarantined()) {
       history.backups.push_back({.id = id,
                                  .backup_class = manifest.backup_class,
                                  .created = manifest.created,
                                  .cluster_id = manifest.cluster_id,
-                                 .verified = true,
+                                 .verified = !stored.is_quarantined(),
+                                 .quarantined = stored.is_quarantined(),
                                  .requested = is_of_alert});
     }
   }
@@ -72,26 +73,46 @@ Ids FindRetained(const StoredBackups& backups, const config::RetentionConfig& re
 Ids FindExemptFromSpace(const StoredBackups& backups, const config::RetentionConfig& retention,
                         WallTime now) {
   Ids ids;
-  // While the state before a mass deletion is waiting for room, only the archive has it.
-  const bool is_archive_needed = std::ranges::any_of(backups, [&](const auto& each) {
-    return each.second.IsHeldBy("archive, before", now + std::chrono::days(5));
-  });
   std::map<bool, int> newer;  // after a clock step, the future and the past each have a newest
   const backup::Manifest* next = nullptr;
   for (auto each = backups.rbegin(); each != backups.rend(); ++each) {
     const auto& [id, stored] = *each;
-    for (const char* by : {"manual", "assemble", "mass deletion", "archive, before"}) {
+    for (const char* by : {"manual", "assemble", "mass deletion", "archive, before", "restore plan",
+                           "backup adopt"}) {
       if (stored.IsHeldBy(by, now)) ids.insert(id);
     }
-    if (is_archive_needed && stored.IsHeldBy("archive", now)) ids.insert(id);
     const backup::Manifest& manifest = stored.manifest;
-    if (manifest.is_assembled()) continue;
-    if (newer[manifest.IsFromFuture(now)]++ < retention.keep_verified_min) ids.insert(id);
-    if (next != nullptr &&
-        (next->cluster_id != manifest.cluster_id || next->revision < manifest.revision)) {
+    if (stored.is_quarantined()) continue;
+    if (next == nullptr || next->cluster_id != manifest.cluster_id ||
+        next->revision < manifest.revision) {
       ids.insert(id);
     }
+    if (manifest.is_assembled()) continue;
+    if (newer[manifest.IsFromFuture(now)]++ < retention.keep_verified_min) ids.insert(id);
     next = &manifest;
+  }
+  return ids;
+}
+
+Ids FindAroundSpreadAges(const StoredBackups& backups, const Ids& retained, WallTime now) {
+  Ids ids;
+  for (const bool with_alerts : {false, true}) {
+    std::map<WallTime, std::string> by_date;
+    for (const std::string& id : retained) {
+      const StoredBackup& stored = backups.at(id);
+      const backup::Manifest& manifest = stored.manifest;
+      if (!stored.is_good() || stored.local_bytes == 0 || manifest.is_assembled()) continue;
+      if (stored.IsHeldBy("archive", now)) {
+        ids.insert(id);  // it counts only if it outlasts its pin
+      } else if (with_alerts || manifest.trigger.alertname.empty()) {
+        by_date[manifest.created] = id;
+      }
+    }
+    for (const std::chrono::days age : kSpreadAges) {
+      const auto younger = by_date.upper_bound(now - age);
+      if (younger != by_date.end()) ids.insert(younger->second);
+      if (younger != by_date.begin()) ids.insert(std::prev(younger)->second);
+    }
   }
   return ids;
 }

@@ -1,6 +1,8 @@
 // What the manual promises about space and retention, restated without the product's code. Pure.
 #pragma once
 
+#include <array>
+#include <chrono>
 #include <set>
 #include <string>
 
@@ -16,6 +18,9 @@ inline constexpr Bytes kCapacity = 2'000'000'000;
 // so the checks must hold it to this mark, and not only to the floor.
 inline constexpr Bytes kMargin = Bytes{16} << 20;
 
+// A backup of at least each of these ages must stay.
+inline constexpr std::array kSpreadAges = {std::chrono::days(1), std::chrono::days(7)};
+
 Bytes FloorOf(const config::DiskConfig& config, Bytes database_bytes);
 
 // The backups that retention keeps if there is enough space.
@@ -26,5 +31,9 @@ Ids FindRetained(const StoredBackups& backups, const config::RetentionConfig& re
 // before each restore or wipe, and those that are pinned other than by an alert or as a base.
 Ids FindExemptFromSpace(const StoredBackups& backups, const config::RetentionConfig& retention,
                         WallTime now);
+
+// The good local backups among `retained` that are closest to one of kSpreadAges, on either side,
+// and the bases. A host may favour them, because they provide the spread now or next.
+Ids FindAroundSpreadAges(const StoredBackups& backups, const Ids& retained, WallTime now);
 
 }  // namespace warden::simulation

@@ -14,15 +14,14 @@ constexpr std::size_t kValueBytes = 3'000;
 config::BackupConfig DrawConfig(std::uint64_t seed, int hosts, retention::Dice& dice) {
   config::BackupConfig config;
   config.directory = "/srv/backups";
-  config.attest = config::AttestPolicy::kOff;
   config::RetentionConfig& retention = config.retention.emplace();
   retention.keep_verified_min = dice.Between(1, 2);
   retention.rules = {{.keep_last = 1}};
-  if (!dice.OneIn(5)) {
+  if (!dice.OneIn(8)) {
     retention.rules.push_back({.backup_class = "scheduled",
-                               .hourly = dice.Between(1, 3),
-                               .daily = dice.Between(1, 4),
-                               .monthly = dice.Between(0, 4)});
+                               .hourly = dice.Between(1, 5),
+                               .daily = dice.Between(1, 6),
+                               .monthly = dice.Between(0, 8)});
   }
   if (!dice.OneIn(5)) config.archive = config::ArchiveConfig{.mass_deletion = 8};
 
@@ -62,7 +61,11 @@ Year::Year(std::uint64_t seed, int hosts, bool is_traced)
     running_->data_check.CheckCopyDeletion(name);
     if (replicas_.size() > 1) bucket_check_.CheckDeletion(name);
   };
-  const config::BackupConfig config = DrawConfig(seed, hosts, dice_);
+  config::BackupConfig config = DrawConfig(seed, hosts, dice_);
+  // Each upload then starts a process, so only some years encrypt.
+  if (hosts == 1 && !config.destinations.empty() && seed % 2 == 1) {
+    config.destinations.front().age_recipients = {bucket_.ReplaceKey()};
+  }
   if (config.disk == config::DiskConfig()) report_.Count("config: without the disk settings");
   AddKeys(kInitialKeys);
   cluster_.Publish();
@@ -80,11 +83,11 @@ std::shared_ptr<Replica> Year::MakeReplica(const config::BackupConfig& config) {
     check.CheckWrite(path, file, added);
   };
   disk.on_remove = [&check](const Files::Path& path) { check.CheckRemoval(path); };
-  replica->host.on_cut = [&disk, &check](const Ids& bases) {
-    if (!disk.has_crashed()) check.CheckCut(bases);
+  replica->host.on_cut = [&disk, &check] {
+    if (!disk.has_crashed()) check.CheckCut();
   };
   const int scale = config.disk.when_full == config::WhenFull::kRefuse ? 3 : 1;
-  replica->usual_room = cluster_.database_bytes() * dice_.Between(7, 16) * scale;
+  replica->usual_room = cluster_.database_bytes() * dice_.Between(8, 20) * scale;
   LeaveForBackups(*replica, replica->usual_room);
   return replica;
 }
@@ -112,7 +115,7 @@ const Report& Year::Play() {
       LeaveForBackups(*replica, replica->usual_room);
     }
     // Short gaps let the pins and the archive window of one episode reach into the next.
-    const std::chrono::days gap(dice_.OneIn(3) ? 60 : 1);
+    const std::chrono::days gap(dice_.OneIn(3) ? 72 : 1);
     ScheduledStep(std::chrono::hours(7) + dice_.UpTo(gap));
   }
   if (replicas_.size() > 1) Settle();
@@ -144,10 +147,14 @@ void Year::Step(Nanoseconds pause, const std::function<void()>& change) {
     if (crashing_task_ == Task::kStart) replica.host.Kill();
   }
   dice_.Shuffle(replicas_);
+  std::vector<Replica*> started;
   for (const auto& replica : replicas_) {
-    if (!replica->host.is_running() && !replica->is_switched_off) Run(*replica, Task::kStart);
+    if (replica->host.is_running() || replica->is_switched_off) continue;
+    Run(*replica, Task::kStart);
+    started.push_back(replica.get());
   }
   RunAll(Task::kFollow);
+  for (Replica* replica : started) Run(*replica, Task::kKeepArchive);
   // The daemon has not slept through a long pause: it has renewed its pins.
   if (pause > std::chrono::hours(12)) RunAll(Task::kKeepArchive);
 
@@ -172,9 +179,8 @@ void Year::RunJobs(Replica& replica) {
   while (replica.host.has_queued_job() && Run(replica, Task::kBackUp) &&
          Run(replica, Task::kMaintain)) {
     replica.data_check.CheckNewBackup();
-    const bool has_succeeded = replica.host.last_job().state == backup::JobState::kSucceeded;
-    replica.refusals = has_succeeded ? 0 : replica.refusals + 1;
-    if (has_succeeded && !std::exchange(replica.has_clock_stepped, false)) {
+    replica.refusals = replica.host.last_job().backup_ids.empty() ? replica.refusals + 1 : 0;
+    if (replica.host.has_last_job_succeeded() && !std::exchange(replica.has_clock_stepped, false)) {
       replica.data_check.CheckBounds();
     }
     Run(replica, Task::kKeepArchive);
@@ -196,6 +202,7 @@ bool Year::Run(Replica& replica, Task task) {
   disk.CrashAfter(crashes ? dice_.Between(1, dice_.OneIn(2) ? 15 : 70) : 0);
   const std::size_t violations = report_.violations.size();
   replica.space_check.BeforeTask(task);
+  replica.policy_check.BeforeTask(task);
   replica.host.Run(task);
   disk.CrashAfter(0);
 
@@ -205,8 +212,9 @@ bool Year::Run(Replica& replica, Task task) {
   } else {
     replica.space_check.AfterTask();
   }
+  replica.policy_check.AfterTask(has_crashed);
   if (replica.space_check.has_cut_archive()) replica.data_check.ForgetArchivedRevisions();
-  replica.data_check.CheckBackups();
+  replica.data_check.CheckBackups(task);
   if (task == Task::kCopy && replicas_.size() > 1) bucket_check_.AfterCopying(replica);
   if (report_.violations.size() > violations) TraceBackups(replica);
   return !has_crashed;
@@ -223,6 +231,7 @@ void Year::TraceBackups(Replica& replica) {
                  {"state", stored.state},
                  {"revision", stored.manifest.revision.value_or(0)},
                  {"bytes", stored.local_bytes},
+                 {"quarantined", stored.is_quarantined()},
                  {"copied", bucket_.HasIntactCopy(id)},
                  {"alert", stored.manifest.trigger.alertname},
                  {"pins", Join(pins, ",")}});

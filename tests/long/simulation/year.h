@@ -1,5 +1,5 @@
 // One simulated year: episodes of a few hours, with jumps of days between them. year.cc runs the
-// steps, and events.cc has what happens in an episode.
+// steps, and the *events.cc files have what happens in an episode.
 #pragma once
 
 #include <cstdint>
@@ -51,12 +51,24 @@ class Year {
   void DamageCopy();
   void Wipe();
   void Restore();
+  void RestoreFrom(const std::string& id);
   void AcceptLoss();
   void DeleteManyKeys();
   void Pin();
   void FillDisk();
+  // Leaves a little less than the backups and the next one need, where decisions are hardest.
+  void SqueezeDisk();
+  void FreeDiskLater();
+  void NoteDestroyed(Replica& replica, const std::string& id);
   // Returns "" if no backup restores.
   std::string PickBackup();
+
+  void CorruptCluster();
+  void GrowOtherProgram();
+  void LoseKey();
+  void PlanRestore();
+  void RecoverRevision();
+  void SnapshotFileSystem();
 
   void ReplaceHost();
   void SwitchHostOff();
@@ -78,6 +90,7 @@ class Year {
   int crashing_host_ = 0;
   int step_ = 0;
   std::multimap<int, std::function<void()>> planned_;  // by step
+  std::vector<void (Year::*)()> deck_;                 // the next episodes, the last one first
   std::optional<Task> crashing_task_;
   int keys_created_ = 0;
   bool is_compressible_ = true;

@@ -1,0 +1,37 @@
+// What the checks of one host look at.
+#pragma once
+
+#include "exporter/backup/loss_record.h"
+#include "tests/long/simulation/host.h"
+#include "tests/long/simulation/report.h"
+#include "tests/long/simulation/rules.h"
+
+namespace warden::simulation {
+
+// A snapshot's trailer, or the small records that are written between a decision and its effect.
+inline constexpr Bytes kRecordBytes = 1'024;
+
+struct Scene {
+  Host& host;
+  Inventory& inventory;
+  const Cluster& cluster;
+  const Bucket& bucket;
+  const Clock& clock;
+  Report& report;
+
+  bool IsLossOnRecord() const {
+    const auto record = backup::LoadLossRecord(host.disk(), host.directory());
+    return !record.ok() || record->loss.has_value();
+  }
+  // The free space above the floor and its margin; negative below it.
+  Bytes Room() const {
+    const Bytes floor = FloorOf(host.config().disk, cluster.database_bytes());
+    return host.disk().available() - floor - kMargin;
+  }
+  // Changes only when the clock is set.
+  Nanoseconds ClockOffset() const {
+    return clock.Now().time_since_epoch() - clock.Steady().time_since_epoch();
+  }
+};
+
+}  // namespace warden::simulation
