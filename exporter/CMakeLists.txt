@@ -191,7 +191,7 @@ warden_module(backup
   SOURCES brief.cc catalogue.cc changes.cc client.cc engine.cc events.cc id_part.cc jobs.cc lineage.cc
           alert_incidents.cc engine_maintenance.cc housekeeper.cc projection.cc reclaim_plan.cc
           divergence.cc loss_record.cc manifest.cc manifest_proof.cc marks.cc origins.cc preflight.cc
-          prune.cc quarantine.cc queue.cc render.cc resources.cc restore_record.cc
+          prune.cc quarantine.cc queue.cc render.cc resources.cc restore_record.cc transitions.cc reliance.cc
           retention.cc revision_marks.cc save.cc schedule.cc schedule_store.cc summary.cc summary_cache.cc
           compress.cc inconsistent_members.cc legacy_text.cc local_forms.cc reclaimer.cc spread.cc timeline.cc
           trouble.cc worker.cc erase.cc)
@@ -206,7 +206,7 @@ warden_module(offsite
           preflight.cc rclone.cc rclone_batch.cc rclone_errors.cc rebuild.cc render.cc share.cc store.cc trust.cc
           unpacked.cc rclone_process.cc round_trip.cc storage_variables.cc url.cc zstd.cc
           file_versions.cc files_collection.cc
-          host_exchange.cc hosts.cc sharing.cc azure_variables.cc copy_deletion.cc
+          host_exchange.cc hosts.cc sharing.cc azure_variables.cc copy_deletion.cc old_history.cc
   LIBRARIES PkgConfig::ZSTD ZLIB::ZLIB)
 
 warden_module(host_files
@@ -286,7 +286,7 @@ warden_module(recover
   LAYER procedures
   USES archive backup base bbolt config datadir diagnosis drill etcd machine mvcc offsite recovery_point remote
        restore salvage snapshot upkeep workload
-  SOURCES agent.cc assess.cc assignment.cc backup_setup.cc copies.cc daemon_agent.cc daemon_client.cc
+  SOURCES agent.cc assess.cc assignment.cc backup_records.cc backup_setup.cc copies.cc daemon_agent.cc daemon_client.cc
           daemon_request.cc daemon_store.cc database.cc
           decide.cc distribution_steps.cc facts.cc fleet.cc guard.cc handover.cc
           manual_restore.cc remote_replace.cc inspector.cc link_ends.cc look.cc

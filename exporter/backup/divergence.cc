@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "exporter/backup/catalogue.h"
+#include "exporter/backup/transitions.h"
 #include "exporter/mvcc/history_summary.h"
 #include "exporter/mvcc/key_space.h"
 #include "exporter/snapshot/stored_file.h"
@@ -103,13 +104,14 @@ Result<std::optional<diagnosis::DataMark>> FindContradictedBackup(Files& files,
                        .revision = newest.revision.value_or(0),
                        .at = newest.started};
   BackupComparison comparison(files, directory, newest.id);
+  const WallTime since = FindLegacyStart(files, directory, found.cluster_id, found.at);
   int compared = 0;
   for (const Brief& backup : summary.backups) {
     if (backup.id == newest.id || !backup.verified() || backup.is_assembled) continue;
     const DataMark before{.cluster_id = backup.cluster_id,
                           .revision = backup.revision.value_or(0),
                           .at = backup.created};
-    if (before.cluster_id != found.cluster_id || !record.Counts(before)) break;
+    if (before.cluster_id != found.cluster_id || !record.Counts(before) || before.at < since) break;
     if (backup.local.form == LocalForm::kOffloaded) continue;
     if (++compared > kComparedBackupsMax) break;
 
@@ -121,8 +123,8 @@ Result<std::optional<diagnosis::DataMark>> FindContradictedBackup(Files& files,
     if (!differs.ok()) return differs.error().WithContext("compare with backup " + backup.id);
     if (!*differs) continue;
 
-    WARDEN_ASSIGN_OR_RETURN(const bool is_restored, IsRestoreOf(files, directory, before, found));
-    if (is_restored) break;
+    WARDEN_ASSIGN_OR_RETURN(const bool is_expected, IsExpected(files, directory, before, found));
+    if (is_expected) break;
     return std::optional(before);
   }
   return std::optional<DataMark>();

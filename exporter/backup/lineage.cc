@@ -67,11 +67,32 @@ Status AddRestored(Files& files, const Files::Path& directory, const RestoredClu
   if (!known.ok() && known.error().code() != Code::kDataLoss) return known.error();
   std::vector<RestoredCluster> restores =
       known.ok() ? known->restores() : std::vector<RestoredCluster>();
-  std::erase_if(restores, [&](const RestoredCluster& each) {
+  RestoredCluster added = restored;
+  const auto is_same = [&](const RestoredCluster& each) {
     return each.cluster_id == restored.cluster_id && each.from == restored.from;
-  });
-  restores.insert(restores.begin(), restored);
+  };
+  if (!added.progress) {
+    // Each member's run records the restore again, which must not forget what it replaced.
+    const auto earlier = std::ranges::find_if(restores, is_same);
+    RestoreProgress progress;
+    if (earlier != restores.end()) progress = earlier->progress.value_or(progress);
+    added.progress = {.expects_start = true,
+                      .replaced_id = progress.replaced_id,
+                      .replaced_revision = progress.replaced_revision,
+                      .changed = restored.at};
+  }
+  std::erase_if(restores, is_same);
+  restores.insert(restores.begin(), std::move(added));
   if (restores.size() > kRestoresMax) restores.resize(kRestoresMax);
+  return SaveRecord(files, directory / kRestoresName, Lineage(std::move(restores)));
+}
+
+Status ChangeRestores(Files& files, const Files::Path& directory,
+                      const std::function<Status(std::vector<RestoredCluster>&)>& change) {
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> turn, LockChanges(files, directory));
+  WARDEN_ASSIGN_OR_RETURN(const Lineage known, Lineage::Load(files, directory));
+  std::vector<RestoredCluster> restores = known.restores();
+  WARDEN_RETURN_IF_ERROR(change(restores));
   return SaveRecord(files, directory / kRestoresName, Lineage(std::move(restores)));
 }
 

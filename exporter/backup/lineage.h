@@ -10,8 +10,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "exporter/base/clock.h"
@@ -25,6 +28,26 @@ inline constexpr std::string_view kRestoresName = "restores.json";
 // The latest are kept.
 inline constexpr std::size_t kRestoresMax = 100;
 
+// What one backup directory has seen of a restore, and still expects (transitions.h).
+struct RestoreProgress {
+  bool expects_start = false;  // the restored cluster has not been seen since it was recorded
+  bool expects_undo = false;   // the restore was undone, and the old data has not been seen since
+  // The cluster that an undo brings back, as last seen. 0: the restore has not taken effect here.
+  std::uint64_t replaced_id = 0;
+  std::int64_t replaced_revision = 0;
+  // When the restore was last recorded, took effect or was undone. Orders nothing. nullopt: an
+  // earlier version recorded it.
+  std::optional<WallTime> changed = {};
+
+  void ListFields(RecordFields& fields) {
+    fields("expects_start", expects_start);
+    fields("expects_undo", expects_undo);
+    fields("replaced", HexId{replaced_id});
+    fields("replaced_revision", replaced_revision);
+    fields("changed", changed, Presence::kOptional);
+  }
+};
+
 // A cluster that was made from a backup of another one, or will be.
 struct RestoredCluster {
   std::uint64_t cluster_id = 0;
@@ -32,6 +55,8 @@ struct RestoredCluster {
   std::int64_t revision = 0;  // that it begins with; 0: unknown
   std::string plan_id;        // empty: a user has vouched for it
   WallTime at{};
+  // Only in restores.json, and missing if an earlier version wrote that file.
+  std::optional<RestoreProgress> progress = {};
 
   void ListFields(RecordFields& fields) {
     fields("cluster", HexId{cluster_id});
@@ -39,8 +64,13 @@ struct RestoredCluster {
     fields("revision", revision);
     fields("plan", plan_id);
     fields("at", at);
+    fields("progress", progress, Presence::kOptional);
   }
-  friend bool operator==(const RestoredCluster&, const RestoredCluster&) = default;
+  // It is the same restore, however much of it each directory has seen.
+  friend bool operator==(const RestoredCluster& a, const RestoredCluster& b) {
+    return std::tie(a.cluster_id, a.from, a.revision, a.plan_id, a.at) ==
+           std::tie(b.cluster_id, b.from, b.revision, b.plan_id, b.at);
+  }
 };
 
 class Lineage {
@@ -65,7 +95,11 @@ class Lineage {
 };
 
 // Durable when it returns success. A file that makes no sense is replaced. Takes the lock for
-// changes (changes.h).
+// changes (changes.h). Unless `restored` has a progress, its cluster is expected to start.
 Status AddRestored(Files& files, const Files::Path& directory, const RestoredCluster& restored);
+
+// Lets `change` edit the restores under the same lock, and stores them.
+Status ChangeRestores(Files& files, const Files::Path& directory,
+                      const std::function<Status(std::vector<RestoredCluster>&)>& change);
 
 }  // namespace warden::backup

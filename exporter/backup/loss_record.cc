@@ -8,18 +8,15 @@
 #include "exporter/backup/lineage.h"
 #include "exporter/backup/revision_marks.h"
 #include "exporter/backup/summary_cache.h"
+#include "exporter/backup/transitions.h"
 #include "exporter/base/record_store.h"
 
 namespace warden::backup {
 namespace {
 
-// A cluster that has been backed up for so long since it went back has done so on purpose. This
-// concerns only losses that no daemon has recorded.
-constexpr std::chrono::hours kSetBackRemembered{24};
-// A backup from a member that is a little behind can have a lower revision than the backup before.
+// A follower can be slightly behind the member that was seen last, so its snapshot alone proves no
+// loss. This only defers the verdict: the next backup is compared with the same higher revision.
 constexpr Seconds kLagOfMember{10};
-// A restore explains a change of the cluster ID, in either direction, for this long.
-constexpr std::chrono::hours kRestoreExplains{24};
 
 using diagnosis::DataLoss;
 using diagnosis::DataMark;
@@ -43,60 +40,71 @@ Result<DataMark> ReadHighestSeen(Files& files, const Files::Path& directory,
   return DataMark{.cluster_id = cluster_id, .revision = seen->revision, .at = seen->at};
 }
 
-// Whether a record was written before the clock went back. It cannot explain what happens now.
-bool IsDatedAhead(WallTime recorded, WallTime now) {
-  return now != WallTime() && recorded - kClockSkewMax > now;
-}
-
 // After the clock went back, the backup with the latest date is not the last one taken. The
 // summary must have a good backup.
 Result<Manifest> FindLastTaken(Files& files, const Files::Path& directory, const Summary& summary,
-                               WallTime now) {
+                               const LossRecord& record, WallTime now) {
   const auto found = std::ranges::find_if(summary.backups, [&](const Brief& backup) {
-    return backup.quarantined.empty() && backup.started <= now;
+    return backup.quarantined.empty() && backup.started <= now &&
+           std::ranges::count(record.misdated, backup.created) == 0;
   });
   const Manifest& latest = summary.newest_good.value();
   if (found == summary.backups.end() || found->id == latest.id) return latest;
   return ReadManifest(files, directory, found->id);
 }
 
-// The highest revision that the cluster `found` had before it was replaced; 0: it was never seen.
-Result<std::int64_t> FindRevisionBefore(Files& files, const Files::Path& directory,
-                                        const DataMark& before, const DataMark& found) {
-  WARDEN_ASSIGN_OR_RETURN(const DataMark seen, ReadHighestSeen(files, directory, found.cluster_id));
-  std::int64_t highest = seen.at <= std::max(before.at, found.at) ? seen.revision : 0;
-  WARDEN_ASSIGN_OR_RETURN(const SummaryPtr summary,
-                          SummaryCache::Of(files, directory)->Read(Freshness::kNames));
-  for (const Brief& backup : summary->backups) {
-    if (backup.cluster_id == found.cluster_id && backup.verified() && backup.created <= before.at)
-      highest = std::max(highest, backup.revision.value_or(0));
+// The cluster whose history the directory follows. nullopt: it has seen none.
+Result<std::optional<std::uint64_t>> FindFollowedCluster(Files& files, const Files::Path& directory,
+                                                         const Summary& summary,
+                                                         const LossRecord& record, WallTime now) {
+  if (record.baseline) return std::optional(record.baseline->cluster_id);
+  if (summary.newest_good) {
+    WARDEN_ASSIGN_OR_RETURN(const Manifest newest,
+                            FindLastTaken(files, directory, summary, record, now));
+    return std::optional(newest.cluster_id);
   }
-  return highest;
-}
-
-// Finds the loss if the first backup after those of a restored cluster has the original ID again.
-Result<std::optional<DataLoss>> FindReturnToOriginal(Files& files, const Files::Path& directory,
-                                                     const Summary& summary,
-                                                     const LossRecord& record,
-                                                     const DataMark& found) {
-  const auto previous = std::ranges::find_if(summary.backups, [&](const Brief& backup) {
-    return backup.verified() && !backup.is_assembled && backup.started < found.at;
-  });
-  const std::optional<DataLoss> none;
-  if (previous == summary.backups.end() || previous->cluster_id == found.cluster_id) return none;
-  const DataMark before{.cluster_id = previous->cluster_id,
-                        .revision = previous->revision.value_or(0),
-                        .at = previous->created};
-  WARDEN_ASSIGN_OR_RETURN(const Lineage lineage, Lineage::Load(files, directory));
-  const bool is_original =
-      lineage.AreRelated(before.cluster_id, found.cluster_id) &&
-      std::ranges::count(lineage.restores(), found.cluster_id, &RestoredCluster::cluster_id) == 0;
-  if (!is_original || !record.Counts(before)) return none;
-  WARDEN_ASSIGN_OR_RETURN(const bool is_undo, IsRestoreOf(files, directory, before, found));
-  return is_undo ? none : diagnosis::FindLoss(before, found);
+  const auto damaged = std::ranges::find_if(summary.strangers, &Stranger::damaged);
+  if (damaged == summary.strangers.end()) return std::optional<std::uint64_t>();
+  return Status(Code::kUnknown, damaged->reason).WithContext(damaged->name);
 }
 
 }  // namespace
+
+bool LossRecord::Counts(const DataMark& mark) const {
+  return (!settled || mark.at > *settled) && std::ranges::count(misdated, mark.at) == 0;
+}
+
+void LossRecord::SetBaseline(const DataMark& found) {
+  // Files store whole milliseconds. Like a backup, the baseline has no Raft index.
+  baseline = {.cluster_id = found.cluster_id,
+              .revision = found.revision,
+              .at = std::chrono::floor<Milliseconds>(found.at)};
+}
+
+LossRecord Settle(Files& files, const Files::Path& directory, WallTime now) {
+  LossRecord record{.settled = std::chrono::floor<Milliseconds>(now)};
+  constexpr const char* kIfUnread = "a misdated observation can then only cause a false alert";
+  const auto cache = SummaryCache::Of(files, directory);
+  if (const auto summary = cache->Read(Freshness::kNames).IgnoreError(kIfUnread)) {
+    for (const Brief& backup : (*summary)->backups) {
+      if (backup.created > now) record.misdated.push_back(backup.created);
+    }
+  }
+  if (const auto marks = LoadRevisionMarks(files, directory).IgnoreError(kIfUnread)) {
+    for (const RevisionMark& mark : *marks) {
+      if (mark.at > now) record.misdated.push_back(mark.at);
+    }
+  }
+  return record;
+}
+
+LossRecord Redate(Files& files, const Files::Path& directory, const LossRecord& record,
+                  WallTime now) {
+  LossRecord redated = Settle(files, directory, now);
+  redated.doubt = record.doubt;
+  redated.baseline = record.baseline;
+  return redated;
+}
 
 Result<LossRecord> LoadLossRecord(Files& files, const Files::Path& directory) {
   Result<LossRecord> record = LoadRecord<LossRecord>(files, directory / kLossName);
@@ -118,18 +126,12 @@ Status UpdateLossRecord(Files& files, const Files::Path& directory, WallTime now
     WARDEN_ASSIGN_OR_RETURN(summary, cache->Read(Freshness::kNames));
   }
   if (!summary->newest_good) return {};
-  WARDEN_ASSIGN_OR_RETURN(const Manifest newest, FindLastTaken(files, directory, *summary, now));
+  WARDEN_ASSIGN_OR_RETURN(const Manifest newest,
+                          FindLastTaken(files, directory, *summary, record, now));
   if (!newest.revision || newest.is_assembled()) return {};
   const DataMark found{
       .cluster_id = newest.cluster_id, .revision = *newest.revision, .at = newest.started};
-  if (record.loss) {
-    WARDEN_ASSIGN_OR_RETURN(const bool has_ended,
-                            IsRestoreOf(files, directory, record.loss->found, found));
-    return has_ended ? SaveLossRecord(files, directory, {.settled = found.at}) : Status();
-  }
-  WARDEN_ASSIGN_OR_RETURN(record.loss,
-                          FindReturnToOriginal(files, directory, *summary, record, found));
-  if (record.loss) return SaveLossRecord(files, directory, record);
+  if (record.loss || !record.Counts(found) || !record.Counts({.at = newest.created})) return {};
   WARDEN_ASSIGN_OR_RETURN(record.loss, FindOpenLoss(files, directory, found));
   if (!record.loss) {
     WARDEN_ASSIGN_OR_RETURN(const auto contradicted,
@@ -144,9 +146,11 @@ Status UpdateLossRecord(Files& files, const Files::Path& directory, WallTime now
   }
   const DataMark& before = record.loss->before;
   // The record is permanent, so it must not rest on a failed read.
-  WARDEN_ASSIGN_OR_RETURN(const bool is_restored, IsRestoreOf(files, directory, before, found));
-  if (is_restored) return {};
-  if (found.at - before.at < kLagOfMember && 2 * found.revision > before.revision) return {};
+  WARDEN_ASSIGN_OR_RETURN(const bool is_expected, IsExpected(files, directory, before, found));
+  if (is_expected) return {};
+  const bool may_lag = found.cluster_id == before.cluster_id &&
+                       found.at - before.at < kLagOfMember && 2 * found.revision > before.revision;
+  if (may_lag) return {};
   // An empty database cannot be confirmed. Any other may be that of a member without a quorum.
   if (found.revision <= 1 || newest.attestation.verdict == snapshot::Verdict::kAttested) {
     return SaveLossRecord(files, directory, record);
@@ -189,64 +193,30 @@ LastMark FindLastMark(Files& files, const Files::Path& directory, const LossReco
   const Result<SummaryPtr> summary = SummaryCache::Of(files, directory)->Read(Freshness::kNames);
   if (summary.status().code() == Code::kNotFound) return {};
   if (!summary.ok()) return {.unread = summary.error()};
-  if (!(*summary)->newest_good) {
-    const auto damaged = std::ranges::find_if((*summary)->strangers, &Stranger::damaged);
-    if (damaged == (*summary)->strangers.end()) return {};
-    return {.unread = Status(Code::kUnknown, damaged->reason).WithContext(damaged->name)};
-  }
-  const Result<Manifest> last_taken = FindLastTaken(files, directory, **summary, now);
-  if (!last_taken.ok()) return {.unread = last_taken.error()};
-  const Manifest& newest = *last_taken;
-  // The backup before that period counts too. With daily or weekly backups, or after a long
-  // failure, it is the only one to compare with.
-  WallTime since = newest.created - kSetBackRemembered;
-  const auto previous = std::ranges::find_if((*summary)->backups, [&](const Brief& backup) {
-    return backup.verified() && !backup.is_assembled && backup.created <= since;
-  });
-  if (previous != (*summary)->backups.end()) since = previous->created;
-  std::optional<DataMark> last;
+  const auto followed = FindFollowedCluster(files, directory, **summary, record, now);
+  if (!followed.ok()) return {.unread = followed.error()};
+  if (!*followed) return {};
+  const std::uint64_t cluster_id = **followed;
+  const WallTime since = FindLegacyStart(files, directory, cluster_id, now);
+  std::optional<DataMark> last = record.baseline;
+  // If the daemon set the baseline just after `now` was observed, only its cluster ID applies.
+  if (last && last->at > now && last->at - kLagOfMember < now) last->revision = 0;
   const auto consider = [&](const DataMark& mark) {
-    const bool is_current = mark.at <= now && mark.at >= since;
-    const bool counts = record.Counts(mark) || IsDatedAhead(*record.settled, now);
-    if (is_current && counts && (!last || mark.revision > last->revision)) last = mark;
+    const bool counts = mark.at <= now && mark.at >= since && record.Counts(mark);
+    if (counts && (!last || mark.revision > last->revision)) last = mark;
   };
   for (const Brief& backup : (*summary)->backups) {
     // An assembled backup has the data of an earlier time than its own.
-    if (backup.cluster_id != newest.cluster_id || !backup.verified() || backup.is_assembled)
-      continue;
+    if (backup.cluster_id != cluster_id || !backup.verified() || backup.is_assembled) continue;
     consider({.cluster_id = backup.cluster_id,
               .revision = backup.revision.value_or(0),
               .at = backup.created});
   }
-  const Result<DataMark> seen = ReadHighestSeen(files, directory, newest.cluster_id);
+  const Result<DataMark> seen = ReadHighestSeen(files, directory, cluster_id);
   if (seen.ok()) consider(*seen);
   if (record.doubt.empty()) return {.mark = last, .unread = seen.status()};
   const Remedy adopt("check that the cluster has its latest writes, then run ", {"backup adopt"});
   return {.mark = last, .unread = Status(Code::kUnknown, record.doubt, adopt)};
-}
-
-Result<bool> IsRestoreOf(Files& files, const Files::Path& directory, const DataMark& before,
-                         const DataMark& found) {
-  WARDEN_ASSIGN_OR_RETURN(const Lineage lineage, Lineage::Load(files, directory));
-  if (!lineage.CheckFollows(before.cluster_id, found.cluster_id, found.revision).ok()) return false;
-  const bool is_restored_since =
-      std::ranges::any_of(lineage.restores(), [&](const RestoredCluster& each) {
-        if (found.cluster_id == before.cluster_id && IsDatedAhead(each.at, found.at)) return false;
-        return each.cluster_id == found.cluster_id && each.at > before.at;
-      });
-  if (is_restored_since || found.cluster_id == before.cluster_id) return is_restored_since;
-  // The old cluster runs on between the plan and the restore, and comes back with an undo. A
-  // rollback of the hosts looks just like an undo, so only a recent record counts.
-  const bool is_recent = std::ranges::any_of(lineage.restores(), [&](const RestoredCluster& each) {
-    return (each.cluster_id == found.cluster_id || each.cluster_id == before.cluster_id) &&
-           before.at - each.at <= kRestoreExplains;
-  });
-  if (!is_recent) return false;
-  // The old id also returns if the members of a restored cluster begin empty.
-  WARDEN_ASSIGN_OR_RETURN(const std::int64_t had,
-                          FindRevisionBefore(files, directory, before, found));
-  if (had > 0) return found.revision >= had;
-  return std::ranges::count(lineage.restores(), found.cluster_id, &RestoredCluster::cluster_id) > 0;
 }
 
 Result<std::optional<DataLoss>> FindOpenLoss(Files& files, const Files::Path& directory,
@@ -261,12 +231,10 @@ Result<std::optional<DataLoss>> FindOpenLoss(Files& files, const Files::Path& di
     if (!loss) return loss;
   }
   // The daemon may not have seen the restore yet.
-  const bool is_as_found = record.loss && now->cluster_id == loss->found.cluster_id;
-  const DataMark& origin = is_as_found ? loss->found : loss->before;
-  const Result<bool> is_restored = IsRestoreOf(files, directory, origin, *now);
-  if (!is_restored.ok()) {
-    loss->evidence += "; it is unknown whether it was restored: " + is_restored.error().cause();
-  } else if (*is_restored) {
+  const Result<bool> is_expected = IsExpected(files, directory, loss->before, *now);
+  if (!is_expected.ok()) {
+    loss->evidence += "; it is unknown whether it was restored: " + is_expected.error().cause();
+  } else if (*is_expected) {
     loss.reset();
   }
   return loss;
@@ -279,13 +247,18 @@ Result<std::optional<DataLoss>> AcceptLoss(Files& files, const Files::Path& dire
   const std::optional<DataLoss> loss = record.ok() ? record->loss : std::nullopt;
   if (is_preview) return loss;
   if (loss && loss->found.cluster_id != loss->before.cluster_id) {
+    const RestoreProgress seen{.replaced_id = loss->before.cluster_id,
+                               .replaced_revision = loss->before.revision,
+                               .changed = now};
     WARDEN_RETURN_IF_ERROR(AddRestored(files, directory,
                                        {.cluster_id = loss->found.cluster_id,
                                         .from = loss->before.cluster_id,
                                         .plan_id = {},
-                                        .at = now}));
+                                        .at = now,
+                                        .progress = seen}));
   }
-  WARDEN_RETURN_IF_ERROR(SaveLossRecord(files, directory, {.settled = now}));
+  WARDEN_RETURN_IF_ERROR(DropExpectedUndos(files, directory));
+  WARDEN_RETURN_IF_ERROR(SaveLossRecord(files, directory, Settle(files, directory, now)));
   return loss;
 }
 

@@ -35,7 +35,6 @@ Result<RestoreChain> FetchRestoreChain(etcd::Cluster& cluster, std::uint64_t clu
 Lineage ExtendLineage(const Lineage& lineage, RestoreChain chain);
 
 // Adds the chain of the cluster `found` to the directory's lineage, unless it knows that cluster.
-// Ends a data loss that was reported only because the record had not been read yet.
 Status ImportRestoreChain(Files& files, const Files::Path& directory, const RestoreChain& chain,
                           const diagnosis::DataMark& found);
 

@@ -6,6 +6,7 @@
 #include "exporter/archive/bases.h"
 #include "exporter/backup/restore_record.h"
 #include "exporter/backup/summary_cache.h"
+#include "exporter/backup/transitions.h"
 #include "exporter/diagnosis/diagnose.h"
 #include "exporter/health/backup_sample.h"
 #include "exporter/snapshot/attest.h"
@@ -29,6 +30,14 @@ std::uint64_t FindClusterOfNewestBackup(Files& files, const Files::Path& directo
                            ->Read(backup::Freshness::kRecent)
                            .IgnoreError("the next round retries");
   return summary && (*summary)->newest_good ? (*summary)->newest_good->cluster_id : 0;
+}
+
+bool HasSameBaseline(const backup::LossRecord& one, const backup::LossRecord& other) {
+  return one.baseline.value_or(DataMark()).at == other.baseline.value_or(DataMark()).at;
+}
+
+bool HasSameStart(const backup::LossRecord& one, const backup::LossRecord& other) {
+  return one.settled == other.settled && HasSameBaseline(one, other);
 }
 
 }  // namespace
@@ -170,18 +179,66 @@ void DataWatch::FindRestoreRecord(const State& state, const DataMark& now,
            {{"etcd_cluster", name_}, {"error", searched}});
 }
 
-// `backup adopt` changes the file.
-void DataWatch::ReadRecord(State& state) const {
-  if (directory_.empty()) return;
+// `backup adopt` changes the file, and so does a backup that sees a restore or an undo first. Each
+// change is applied to the mark once, so its date cannot excuse a later loss.
+bool DataWatch::ReadRecord(State& state) const {
+  if (directory_.empty()) return false;
   const Result<backup::LossRecord> record = backup::LoadLossRecord(files_, directory_);
   state.unread_record = record.status();
-  if (!record.ok() || (record->settled == state.record.settled && state.record.loss)) return;
-  if (record->settled != state.record.settled && !record->loss) {
+  if (!record.ok()) return false;
+  const bool is_same = HasSameStart(*record, state.record);
+  if (is_same && state.record.loss) return false;
+  const bool is_accepted = !is_same && !record->loss;
+  if (is_accepted) {
     if (state.record.loss)
       log_.Log(LogLevel::kInfo, "the current data was accepted", {{"etcd_cluster", name_}});
-    if (state.record.loss || (state.mark && !record->Counts(*state.mark))) state.mark.reset();
+    const bool is_restored = record->baseline && !HasSameBaseline(*record, state.record);
+    if (state.record.loss || is_restored || (state.mark && state.mark->at <= record->settled)) {
+      state.mark = record->baseline;
+      if (!state.is_proven) state.suspicion.reset();
+    }
   }
   state.record = *record;
+  return is_accepted;
+}
+
+// Whether the backup directory has anything that scrapes cannot see.
+bool DataWatch::HasNews(const State& state) const {
+  constexpr const char* kIfUnread = "the next round retries";
+  const auto stored = backup::LoadLossRecord(files_, directory_).IgnoreError(kIfUnread);
+  if (!stored) return false;
+  if (stored->loss) {
+    log_.Log(LogLevel::kError, "data loss detected",
+             {{"etcd_cluster", name_}, {"reason", stored->loss->evidence}});
+    return true;
+  }
+  if (!HasSameStart(*stored, state.record) || stored->IsDatedAfter(clock_.Now())) return true;
+  const auto lineage = backup::Lineage::Load(files_, directory_).IgnoreError(kIfUnread);
+  return lineage && state.mark && backup::AwaitsCluster(*lineage, state.mark->cluster_id);
+}
+
+// Applies the records of adoptions, restores and undos. Returns the cluster's position after them.
+std::optional<DataMark> DataWatch::ApplyRecords(State& state, std::optional<DataMark> now,
+                                                const std::stop_token& stop) const {
+  if (directory_.empty()) return now;
+  const auto compare = [&] {
+    if (!now || state.suspicion || state.record.loss) return;
+    if (state.mark) state.suspicion = diagnosis::FindLoss(*state.mark, *now);
+    if (!state.suspicion) state.mark = now;
+  };
+  if (ReadRecord(state)) {
+    now = QueryMark(stop);  // the earlier response may predate the record
+    compare();
+  }
+  if (!now) return now;
+  std::optional<DataMark> before = state.mark;
+  if (state.suspicion && !state.is_proven) before = state.suspicion->before;
+  if (state.record.loss) before = state.record.loss->before;
+  if (!before) return now;
+  backup::NoteRunning(files_, directory_, before, *now).IgnoreError("the next round retries");
+  if (ReadRecord(state) && state.mark && state.mark->cluster_id == now->cluster_id)
+    state.mark = now;
+  return now;
 }
 
 void DataWatch::StoreRecord(State& state) const {
@@ -196,9 +253,10 @@ void DataWatch::StoreRecord(State& state) const {
   }
 }
 
-bool DataWatch::IsRestoreOf(const DataMark& before, const DataMark& now) const {
+// Needed only if ApplyRecords could not write to the backup directory.
+bool DataWatch::IsExpected(const DataMark& before, const DataMark& now) const {
   if (directory_.empty()) return false;
-  return backup::IsRestoreOf(files_, directory_, before, now)
+  return backup::IsExpected(files_, directory_, before, now)
       .IgnoreError("the loss is then reported")
       .value_or(false);
 }
@@ -206,10 +264,12 @@ bool DataWatch::IsRestoreOf(const DataMark& before, const DataMark& now) const {
 void DataWatch::Confirm(State& state, const DataMark& now) const {
   const DataLoss suspicion = std::exchange(state.suspicion, std::nullopt).value();
   std::optional<DataLoss> loss = diagnosis::FindLoss(suspicion.before, now);
-  if (std::exchange(state.is_proven, false) && !loss)
+  const bool is_proven = std::exchange(state.is_proven, false);
+  if (is_proven && !loss)
     loss = {.before = suspicion.before, .found = now, .evidence = suspicion.evidence};
+  // The archive can still report a history that has been given up.
   const bool is_explained =
-      !state.record.Counts(suspicion.before) || IsRestoreOf(suspicion.before, now);
+      (is_proven && !state.record.Counts(suspicion.before)) || IsExpected(suspicion.before, now);
   state.mark = now;
   if (!loss || is_explained) return;
   log_.Log(LogLevel::kError, "data loss detected",
@@ -263,12 +323,10 @@ void DataWatch::CheckLossEnded(State& state, const DataMark& now, const std::sto
   bool has_ended = false;
   if (directory_.empty()) {
     has_ended = std::chrono::abs(now.at - loss.found.at) > kRememberedWithoutBackups;
-  } else if (now.cluster_id == loss.before.cluster_id && now.cluster_id != loss.found.cluster_id) {
-    has_ended = !by_numbers;  // the endpoints lead to the right cluster again
-  } else if (IsRestoreOf(loss.found, now)) {
+  } else if (IsExpected(loss.before, now)) {
     has_ended = true;
   } else if (now.cluster_id != loss.found.cluster_id) {
-    has_ended = IsRestoreOf(loss.before, now);
+    has_ended = !by_numbers;  // the endpoints lead to the right cluster again
   } else if (by_numbers) {
     next_comparison_ = {};
     // An old copy of the data can have come back. A backup of that time then proves nothing.
@@ -281,7 +339,9 @@ void DataWatch::CheckLossEnded(State& state, const DataMark& now, const std::sto
   }
   if (has_ended) {
     log_.Log(LogLevel::kInfo, "data loss is no longer reported", {{"etcd_cluster", name_}});
-    state.record = {.settled = clock_.Now()};
+    state.record = {};
+    if (!directory_.empty()) state.record = backup::Settle(files_, directory_, clock_.Now());
+    state.record.SetBaseline(now);
     state.mark = now;
   } else if (by_numbers && now.cluster_id != loss.found.cluster_id) {
     loss = *by_numbers;
@@ -301,19 +361,16 @@ Nanoseconds DataWatch::RunOnce(const std::stop_token& stop) {
   if (was_calm && !state.is_unsaved && unchecked().ok()) {
     if (directory_.empty()) return kUntilWoken;
     if (state.mark) FindRestoreRecord(state, *state.mark, stop);
-    // Backups and uploads record losses that no scrape can see.
-    const auto stored =
-        backup::LoadLossRecord(files_, directory_).IgnoreError("the next round retries");
-    if (!stored || !stored->loss) return kRecordPoll;
-    log_.Log(LogLevel::kError, "data loss detected",
-             {{"etcd_cluster", name_}, {"reason", stored->loss->evidence}});
+    if (!HasNews(state)) return kRecordPoll;
   }
   const bool was_proven = state.is_proven;
-  const std::optional<DataMark> now = QueryMark(stop);
+  const backup::LossRecord known = state.record;
+  std::optional<DataMark> now = QueryMark(stop);
   if (now) FindRestoreRecord(state, *now, stop);
   // An interrupted search must not leave a loss on record.
   if (stop.stop_requested() && !state.is_unsaved) return kLossPoll;
-  ReadRecord(state);
+  now = ApplyRecords(state, now, stop);
+  const bool has_new_start = !HasSameStart(known, state.record);
   if (now && !state.unread_marks.ok()) {
     const backup::LastMark last = backup::FindLastMark(files_, directory_, state.record, now->at);
     state.unread_marks = last.unread;
@@ -325,11 +382,15 @@ Nanoseconds DataWatch::RunOnce(const std::stop_token& stop) {
   } else if (now && state.suspicion) {
     Confirm(state, *now);
   }
+  if (state.record.IsDatedAfter(clock_.Now()) && state.unread_record.ok() && !directory_.empty()) {
+    state.record = backup::Redate(files_, directory_, state.record, clock_.Now());
+    state.is_unsaved = true;
+  }
   if (state.is_unsaved) StoreRecord(state);
   state.marked = clock_.Steady();
   const MutexLock lock(mutex_);
   // Scrapes continue during a round that only retries the disk.
-  if (was_calm && !state.record.loss) {
+  if (was_calm && !state.record.loss && !has_new_start) {
     state.suspicion = state_.suspicion;
     state.mark = state_.mark;
   }

@@ -3,7 +3,7 @@
 //
 // For example, a scrape sees revision 5 after revision 1000. Scrapes only compare numbers in memory
 // (diagnosis/data_loss.h), so this is just a suspicion. A background task queries the cluster
-// again, and confirms the loss unless a recorded restore explains it.
+// again, and confirms the loss unless a recorded restore or undo explains it.
 #pragma once
 
 #include <memory>
@@ -59,12 +59,17 @@ class DataWatch {
   std::optional<diagnosis::DataMark> QueryMark(const std::stop_token& stop) const;
   void FindRestoreRecord(const State& state, const diagnosis::DataMark& now,
                          const std::stop_token& stop);
-  void ReadRecord(State& state) const;
+  // Returns whether the current data has been accepted since the last read.
+  bool ReadRecord(State& state) const;
+  bool HasNews(const State& state) const;
+  std::optional<diagnosis::DataMark> ApplyRecords(State& state,
+                                                  std::optional<diagnosis::DataMark> now,
+                                                  const std::stop_token& stop) const;
   void StoreRecord(State& state) const;
   void Confirm(State& state, const diagnosis::DataMark& now) const;
   void CheckLossEnded(State& state, const diagnosis::DataMark& now, const std::stop_token& stop);
   Result<bool> HasDataBack(const diagnosis::DataLoss& loss, const std::stop_token& stop) const;
-  bool IsRestoreOf(const diagnosis::DataMark& before, const diagnosis::DataMark& now) const;
+  bool IsExpected(const diagnosis::DataMark& before, const diagnosis::DataMark& now) const;
 
   const std::string name_;
   const Files::Path directory_;  // empty: the cluster has no backups

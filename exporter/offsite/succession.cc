@@ -55,9 +55,12 @@ Status CompareWithCopy(const Round& round, const backup::Manifest& first,
 
   WARDEN_RETURN_IF_ERROR(backup::CompareWithEarlierCopy(files, directory, first, copy));
   // Without this record, the backup directory would reject the copies that a recovery needs.
-  return backup::AddRestored(
-      files, directory,
-      {.cluster_id = copy.cluster_id, .from = first.cluster_id, .plan_id = {}, .at = copy.created});
+  return backup::AddRestored(files, directory,
+                             {.cluster_id = copy.cluster_id,
+                              .from = first.cluster_id,
+                              .plan_id = {},
+                              .at = copy.created,
+                              .progress = backup::RestoreProgress{.changed = copy.created}});
 }
 
 }  // namespace

@@ -46,10 +46,18 @@ class DaemonAgent {
       case DaemonStep::kPlan:
         return CreatePlan(std::move(request.wanted));
       case DaemonStep::kAdopt:
+      case DaemonStep::kPin:
+      case DaemonStep::kUndo:
         break;
     }
     WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, restore::ParsePlan(request.plan));
-    WARDEN_RETURN_IF_ERROR(AdoptPlan(plan, options_, env_));
+    if (request.step == DaemonStep::kPin) {
+      WARDEN_ASSIGN_OR_RETURN(const std::string pinned, PinPlannedBackup(plan, options_, env_));
+      return Json{{"pinned", pinned}};
+    }
+    WARDEN_RETURN_IF_ERROR(request.step == DaemonStep::kUndo
+                               ? RecordUndoOfPlan(plan, options_, env_)
+                               : AdoptPlan(plan, options_, env_));
     return Json::object();
   }
 

@@ -8,8 +8,8 @@ namespace {
 using Bump = restore::PlanWishes::Bump;
 
 std::string_view DaemonStepName(DaemonStep step) {
-  constexpr std::array<std::string_view, 7> kNames = {"list-clusters",   "open", "list", "sample",
-                                                      "find-difference", "plan", "adopt"};
+  constexpr std::array<std::string_view, 9> kNames = {
+      "list-clusters", "open", "list", "sample", "find-difference", "plan", "adopt", "pin", "undo"};
   return kNames.at(static_cast<std::size_t>(step));
 }
 
@@ -76,7 +76,7 @@ void StoreListing::ListFields(RecordFields& fields) {
 }
 
 void DaemonRequest::ListFields(RecordFields& fields) {
-  fields("step", Named{step, DaemonStepName, DaemonStep::kAdopt});
+  fields("step", Named{step, DaemonStepName, DaemonStep::kUndo});
   fields("cluster", cluster);
   fields("state", state);
   fields("points", points);

@@ -20,6 +20,8 @@ enum class DaemonStep : std::uint8_t {
   kFindDifference,  // receives a file with Samples, and returns a revision or null
   kPlan,            // announces and sends the snapshot, and returns the plan
   kAdopt,           // records the plan's new cluster ID, so that backups continue
+  kPin,             // pins the plan's backup, and returns a clause that says so, or ""
+  kUndo,            // records that the plan's restore was undone
 };
 
 struct ConfiguredCluster {

@@ -165,7 +165,31 @@ Result<restore::Plan> DaemonStore::CreatePlan(restore::PlanOptions wanted,
 }
 
 Status DaemonStore::Adopt(const restore::Plan& plan) {
-  const DaemonRequest request{.step = DaemonStep::kAdopt, .plan = DumpJson(restore::ToJson(plan))};
+  return TellAll(
+      DaemonStep::kAdopt, plan,
+      {"after the restore, run ", {"backup adopt", {"--cluster-id", FormatId(plan.cluster.id)}}});
+}
+
+Status DaemonStore::RecordUndo(const restore::Plan& plan) {
+  return TellAll(DaemonStep::kUndo, plan, {"after the undo, run ", {"backup adopt"}});
+}
+
+Result<std::string> DaemonStore::PinSource(const restore::Plan& plan) {
+  const DaemonRequest request{.step = DaemonStep::kPin, .plan = DumpJson(restore::ToJson(plan))};
+  Status failure;
+  for (const auto& client : clients_) {
+    const Result<ParsedJson> response = client->Ask(request);
+    if (!response.ok()) failure = response.error().WithContext("pin the backup");
+    const ParsedJson* pinned = response.ok() ? FindField(*response, "pinned") : nullptr;
+    std::string text;
+    if (pinned != nullptr && ReadValue(*pinned, text) && !text.empty()) return text;
+  }
+  WARDEN_RETURN_IF_ERROR(failure);
+  return std::string();
+}
+
+Status DaemonStore::TellAll(DaemonStep step, const restore::Plan& plan, const Remedy& otherwise) {
+  const DaemonRequest request{.step = step, .plan = DumpJson(restore::ToJson(plan))};
   Status failure;
   std::vector<std::string> places;
   for (const auto& client : clients_) {
@@ -175,9 +199,7 @@ Status DaemonStore::Adopt(const restore::Plan& plan) {
     places.push_back(client->place());
   }
   if (!failure.remedy().empty()) return failure;
-  return failure.WithRemedy({"after the restore, run ",
-                             {"backup adopt", {"--cluster-id", FormatId(plan.cluster.id)}},
-                             " in " + Join(places, " and ")});
+  return failure.WithRemedy(otherwise.Then(" in " + Join(places, " and ")));
 }
 
 }  // namespace warden::recover

@@ -42,12 +42,17 @@ class DaemonStore final : public BackupStore {
   Result<restore::Plan> CreatePlan(restore::PlanOptions wanted, const std::string& daemon) override;
   // Records the plan's new cluster ID with every daemon. Fails if any of them fails.
   Status Adopt(const restore::Plan& plan);
+  // The same for the undo of the plan's restore.
+  Status RecordUndo(const restore::Plan& plan);
+  // As restore::PinSource, with the daemon that has the backup.
+  Result<std::string> PinSource(const restore::Plan& plan);
   // Returns the backup's ID and location.
   Result<std::string> TakeBackup() const { return first().TakeBackup(); }
 
  private:
   const DaemonClient& first() const { return *clients_.front(); }
   DaemonClient& ClientAt(const std::string& place);
+  Status TellAll(DaemonStep step, const restore::Plan& plan, const Remedy& otherwise);
 
   const Env env_;
   std::vector<std::unique_ptr<DaemonClient>> clients_;  // never empty

@@ -358,7 +358,23 @@ Status AdoptPlan(const restore::Plan& plan, const Options& options, const Env& e
   }
   WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting,
                           recovery_point::EnterCatalogue(env.files, catalogue));
-  return backup::AddRestored(env.files, catalogue, restore::SuccessorOf(plan, plan.created));
+  return backup::AddRestored(env.files, catalogue, restore::SuccessorOf(plan, env.clock.Now()));
+}
+
+Result<std::string> PinPlannedBackup(const restore::Plan& plan, const Options& options,
+                                     const Env& env) {
+  // A destination that is specified by flags comes with a temporary backup directory.
+  if (!options.destination_arguments.empty()) return std::string();
+  const Files::Path directory = options.cluster.backup ? options.cluster.backup->directory
+                                                       : options.SnapshotOf(plan).parent_path();
+  return restore::PinSource(env.files, plan, directory, env.clock.Now());
+}
+
+Status RecordUndoOfPlan(const restore::Plan& plan, const Options& options, const Env& env) {
+  if (!options.cluster.backup) return {};
+  return restore::RecordUndo(env.files, options.cluster.backup->directory, plan.cluster.id,
+                             env.clock.Now())
+      .status();
 }
 
 }  // namespace warden::recover

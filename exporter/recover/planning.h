@@ -66,4 +66,11 @@ Status RecordSuccessor(const restore::Plan& plan, const Options& options, const 
 // Records the new cluster ID in the backup directory, if there is one, so that backups continue.
 Status AdoptPlan(const restore::Plan& plan, const Options& options, const Env& env);
 
+// As restore::PinSource, for the backup directory of the options.
+Result<std::string> PinPlannedBackup(const restore::Plan& plan, const Options& options,
+                                     const Env& env);
+
+// Records in the backup directory, if there is one, that the plan's restore was undone.
+Status RecordUndoOfPlan(const restore::Plan& plan, const Options& options, const Env& env);
+
 }  // namespace warden::recover

@@ -8,6 +8,7 @@
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/recover/backup_records.h"
 #include "exporter/recover/backup_setup.h"
 #include "exporter/recover/daemon_store.h"
 #include "exporter/recover/handover.h"
@@ -68,18 +69,6 @@ Status CheckNoOldMemberStays(const ClusterSurvey& survey, const restore::Plan& p
 
 Invocation UndoCommand() {
   return {"recover", {"--undo"}};
-}
-
-// Only a recent record explains a change of the cluster ID, so an old plan is dated anew.
-void RecordInBackups(restore::Plan plan, const Options& options, AgentPool& agents,
-                     const Env& env) {
-  const WallTime now = env.clock.Now();
-  if (now - plan.created > kInterruptionMax) plan.created = now;
-  Status adopted = AdoptPlan(plan, options, env);
-  if (adopted.ok() && options.daemon) adopted = options.daemon->Adopt(plan);
-  if (adopted.ok()) return;
-  agents.Print("RISK the backup directory does not know the new cluster: " +
-               adopted.Format(env.progress.printer()));
 }
 
 }  // namespace
@@ -361,6 +350,9 @@ void Recovery::ProposeUndo() {
   proposal_.AddStep(
       "The revision was rolled back, so restart every client that keeps a watch, cache or lock, "
       "including Kubernetes API servers, controllers, kubelets and Patroni.");
+  proposal_.AddStep({"If another etcd-warden instance reports data loss after the undo, run ",
+                     {.command = "backup adopt", .runs_elsewhere = true},
+                     " there."});
   AddWorkloadRemarks();
 }
 
@@ -399,7 +391,7 @@ Status Recovery::RestoreAll() {
             .WithContext("no member was changed"));
     WARDEN_RETURN_IF_ERROR(CheckNothingHasChanged());
   }
-  RecordInBackups(plan, options_, *agents_, env_);
+  BackupRecords(*agents_, options_, env_).RecordRestore(plan);
   WARDEN_RETURN_IF_ERROR(
       coordinator.Restore(participants_, decision_, journal_)
           .AndRemedy(
@@ -424,10 +416,9 @@ void Recovery::ResumeBackups() {
 }
 
 Status Recovery::Undo() {
-  if (journal_.stage >= Stage::kStarting && plan_.value().snapshot.cluster_id != 0)
-    RecordInBackups(*plan_, options_, *agents_, env_);
+  const auto record = [&] { BackupRecords(*agents_, options_, env_).RecordUndo(plan_.value()); };
   WARDEN_RETURN_IF_ERROR(
-      RestoreCoordinator(*agents_, options_, env_).Undo(participants_, journal_));
+      RestoreCoordinator(*agents_, options_, env_).Undo(participants_, journal_, record));
   Indexes started = participants_;
   std::erase_if(started, [&](std::size_t i) {
     const HostFacts& host_facts = agents_->member(i).host_facts.value();
@@ -457,6 +448,7 @@ Status Recovery::Undo() {
 Status Recovery::Execute() {
   if (!proposal_.changes()) return Remaining();
   if (proposal_.strategy == kUndoStrategy) return Undo();
+  if (plan_) BackupRecords(*agents_, options_, env_).PinSource(*plan_);
   if (proposal_.strategy == kHandoverStrategy) {
     return WriteHandover(plan_.value(), agents_->survey().distribution, options_, env_);
   }

@@ -176,7 +176,8 @@ Status RestoreCoordinator::RevertUndo(const Indexes& members, Journal journal) {
   return AwaitMembers(agents_, members, options_.timeout, env_);
 }
 
-Status RestoreCoordinator::Undo(const Indexes& members, Journal journal) {
+Status RestoreCoordinator::Undo(const Indexes& members, Journal journal,
+                                const std::function<void()>& on_put_back) {
   using restore::UndoStage;
   // The operator can have read the plan for a long time.
   WARDEN_RETURN_IF_ERROR(CheckUndo(members, journal));
@@ -187,6 +188,7 @@ Status RestoreCoordinator::Undo(const Indexes& members, Journal journal) {
   undo.undo_stage = UndoStage::kPutBack;
   if (back.ok()) back = agents_.AskAll("Put the old data back", members, undo);
   if (back.ok()) {
+    on_put_back();
     const auto start = [&](std::size_t i) {
       const HostFacts& host_facts = agents_.member(i).host_facts.value();
       const bool has_lost_data = before.stage < Stage::kSwapping && !host_facts.is_running &&

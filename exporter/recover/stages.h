@@ -3,6 +3,8 @@
 // starts while an old one is running. An interrupt takes effect between stages.
 #pragma once
 
+#include <functional>
+
 #include <string>
 
 #include "exporter/recover/decide.h"
@@ -30,8 +32,9 @@ class RestoreCoordinator {
   // Changes nothing. Returns kFailedPrecondition if a host no longer has its old data.
   Status CheckUndo(const Indexes& members, const Journal& journal);
   // Puts the old data back. If that fails on any host after the restored cluster has been started,
-  // all hosts return to the restored data.
-  Status Undo(const Indexes& members, Journal journal);
+  // all hosts return to the restored data. `on_put_back` is called once that can no longer happen,
+  // before the old members start.
+  Status Undo(const Indexes& members, Journal journal, const std::function<void()>& on_put_back);
 
  private:
   Status Record(const Indexes& members, Stage stage, Journal& journal);

@@ -20,6 +20,7 @@
 #include "exporter/restore/run/apart.h"
 #include "exporter/restore/run/directories.h"
 #include "exporter/restore/run/facts.h"
+#include "exporter/restore/run/plan_text.h"
 #include "exporter/restore/run/succession.h"
 #include "exporter/snapshot/stored_file.h"
 
@@ -369,6 +370,12 @@ Status PublishPlan(Files& files, Plan& plan, const Files::Path& path, WallTime n
             "choose another file"};
   }
   plan.remarks.push_back(RemarkOnBackups(files, plan, plan.snapshot.file, now));
+  const auto pinned = PinSource(files, plan, Files::Path(plan.snapshot.file).parent_path(), now);
+  if (!pinned.ok()) {
+    plan.remarks.insert(plan.remarks.begin(), PlanRisk(kPinSubject, pinned.error().message()));
+  } else if (!pinned->empty()) {
+    plan.remarks.push_back(PlanNote(kPinSubject, *pinned));
+  }
   return SavePlan(files, path, plan);
 }
 

@@ -36,8 +36,9 @@ Result<Plan> CreatePlan(PlanOptions options, const Env& env);
 // yet, because a plan may be made as a rehearsal while the cluster runs.
 Status RemarkOnListeners(Plan& plan, const Env& env);
 
-// Records the new cluster in the catalogue of the snapshot, adds the outcome to the remarks, and
-// writes the plan. kAlreadyExists: the file exists; runs of that other plan may be under way.
+// Records the new cluster in the snapshot's backup directory, pins the snapshot, adds the outcomes
+// to the remarks, and writes the plan. kAlreadyExists: the file exists; runs of that other plan may
+// be under way.
 Status PublishPlan(Files& files, Plan& plan, const Files::Path& path, WallTime now);
 
 }  // namespace warden::restore

@@ -9,12 +9,11 @@ import json
 import shutil
 import subprocess
 import unittest
+from pathlib import Path
 
 from harness.restores import read_all
 from harness.services import ServiceTest, enter_namespaces, systemctl
-from harness.support import BINARY
 
-from lab.process import environment
 from lab.waiting import wait_until
 
 
@@ -59,22 +58,46 @@ class EtcdctlSnapshot(ServiceTest):
         cluster = {"name": "shop", "endpoints": [self.member.client_url], "backup": backup}
         self.config.write_text(json.dumps({"clusters": [cluster]}))
 
+    def warden(self, *words: str) -> subprocess.CompletedProcess:
+        return self.command.run(*words, f"--config.file={self.config}")
+
     def take_backup(self, code: int = 0) -> None:
-        command = [BINARY, "backup", "take", "--config.file", self.config]
-        done = subprocess.run(
-            command, env=environment(), capture_output=True, text=True, timeout=120, check=False
-        )
+        done = self.warden("backup", "take")
         self.assertEqual(code, done.returncode, done.stderr)
 
-    def reinstall(self) -> None:
+    def reports_loss(self) -> bool:
+        [member] = json.loads(self.warden("status", "-w=json").stdout)
+        return "data_lost" in [each["cause"] for each in member["findings"]]
+
+    def backups(self) -> list[dict]:
+        """The manifests, newest first."""
+        [cluster] = json.loads(self.config.read_text())["clusters"]
+        paths = sorted(Path(cluster["backup"]["directory"]).glob("2*.json"), reverse=True)
+        return [json.loads(path.read_text()) for path in paths]
+
+    def pinned(self, kind: str) -> list[str]:
+        pins = [(each["id"], pin) for each in self.backups() for pin in each.get("holds", [])]
+        return [backup for backup, pin in pins if pin["kind"] == kind]
+
+    def start(self) -> None:
+        systemctl("start", self.member)
+        wait_until(lambda: self.cluster.etcdctl("endpoint", "health") or True, 60, "etcd starts")
+
+    def wipe(self) -> None:
         systemctl("stop", self.member)
         shutil.rmtree(self.member.data / "member")
-        systemctl("start", self.member)
-        wait_until(lambda: self.cluster.etcdctl("put", "/orders/1", "other"), 60, "a write")
+        self.start()
+
+    def reinstall(self) -> None:
+        self.wipe()
+        self.cluster.etcdctl("put", "/orders/1", "other")
+
+    def recover(self, *flags: str | Path) -> None:
+        done = self.run_recover(self.cluster, "--config.file", self.config, *flags)
+        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
 
     def restore(self) -> None:
-        done = self.run_recover(self.cluster, "--config.file", self.config, "--from", self.snapshot)
-        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
+        self.recover("--from", self.snapshot)
 
     def test_backups_continue_after_the_restore(self) -> None:
         self.cluster.etcdctl("put", "/orders/2", "later")
@@ -96,12 +119,62 @@ class EtcdctlSnapshot(ServiceTest):
         self.restore()
 
         self.config.write_text(other)
-        loss = self.cluster.directory / "other-instance" / "loss.json"
         self.take_backup()
-        self.assertFalse(loss.exists())
+        self.assertFalse(self.reports_loss())
         self.reinstall()
         self.take_backup()
-        self.assertTrue(json.loads(loss.read_text())["loss"])
+        self.assertTrue(self.reports_loss())
+
+    def test_a_wipe_after_the_recovery_of_an_empty_cluster_is_data_loss(self) -> None:
+        self.wipe()
+        self.take_backup()
+        self.cluster.etcdctl("put", "/orders/2", "later")
+        self.cluster.etcdctl("snapshot", "save", str(self.snapshot))
+        self.restore()
+        self.assertFalse(self.reports_loss())
+        self.wipe()
+        self.assertTrue(self.reports_loss())
+        self.take_backup()
+        self.assertTrue(self.reports_loss())
+
+    def test_only_the_instance_that_an_undo_reaches_accepts_it(self) -> None:
+        own = self.config.read_text()
+        other = own.replace(self.id(), "unreached")
+
+        def back_up_both() -> None:
+            for config in (other, own):
+                self.config.write_text(config)
+                self.take_backup()
+
+        back_up_both()
+        self.recover("--from", "latest")
+        self.assertEqual(1, len(self.pinned("restore-plan")))
+        back_up_both()
+        self.recover("--undo")
+        self.assertFalse(self.reports_loss())
+
+        self.config.write_text(other)
+        [undone, _] = self.backups()
+        self.take_backup()
+        self.assertTrue(self.reports_loss())
+        self.warden("backup", "adopt")
+        self.assertFalse(self.reports_loss())
+        self.assertEqual([undone["id"]], self.pinned("old-history"))
+
+    def test_a_manual_undo_is_recorded_next_to_the_backup(self) -> None:
+        self.take_backup()
+        plan = self.cluster.directory / "plan.json"
+        data = f"--data-dir={self.member.data}"
+        self.warden("restore", "plan", "latest", f"--output={plan}", data)
+        self.assertEqual(1, len(self.pinned("restore-plan")))
+        for step in (["run", f"--plan={plan}"], ["undo", data]):
+            systemctl("stop", self.member)
+            done = self.command.run("restore", *step)
+            self.assertEqual(0, done.returncode, done.stderr)
+            self.start()
+            self.assertFalse(self.reports_loss())
+            self.take_backup()
+            self.assertFalse(self.reports_loss())
 
     def test_other_data_with_the_same_member_ids_is_not_adopted(self) -> None:
         self.reinstall()

@@ -1,4 +1,5 @@
 #include <memory>
+#include <set>
 #include <string>
 
 #include "exporter/base/interruption.h"
@@ -9,7 +10,9 @@
 #include "exporter/cli/restore/kubeadm.h"
 #include "exporter/cli/restore/recover.h"
 #include "exporter/restore/run/directories.h"
+#include "exporter/restore/run/succession.h"
 #include "exporter/restore/undo.h"
+#include "exporter/setup/target.h"
 
 namespace warden::cli {
 namespace {
@@ -24,6 +27,38 @@ struct RestoreUndoFlags {
   std::string data_dir{restore::kUsualDataDir};
   std::string id;
 };
+
+// The restored snapshot's directory, and the installed configuration's backup directories.
+std::set<Files::Path> FindBackupDirectories(Console& console, const restore::Journal& journal) {
+  std::set<Files::Path> directories = {journal.snapshot.parent_path()};
+  const std::string file = setup::FindConfigFile(MachineFiles());
+  if (file.empty()) return directories;
+  const Result<config::ValidConfig> config = config::Load(file);
+  if (!config.ok()) {
+    Note(console, "warning: cannot find the backup directory: " + config.error().message());
+    return directories;
+  }
+  for (const config::ClusterConfig& cluster : (*config)->clusters) {
+    if (cluster.backup) directories.insert(cluster.backup->directory);
+  }
+  return directories;
+}
+
+// The old data is back by now, so a failure is only a warning. Its effect is a false alert.
+void TellBackupsOfUndo(Console& console, const restore::Journal& journal) {
+  for (const Files::Path& directory : FindBackupDirectories(console, journal)) {
+    const Result<bool> recorded = restore::RecordUndo(
+        MachineFiles(), directory, journal.cluster.cluster_id, MachineClock().Now());
+    if (!recorded.ok()) {
+      Note(console, "warning: cannot record the undo: " + recorded.error().message());
+    } else if (*recorded) {
+      Note(console, "the undo is recorded in " + directory.string());
+    }
+  }
+  const Remedy adopt("an instance that has no record of the undo reports data loss until you run ",
+                     {"backup adopt"}, " there");
+  Note(console, adopt.Format(console.printer));
+}
 
 int RunRestoreUndo(Console& console, const RestoreUndoFlags& flags) {
   if (flags.all.given()) {
@@ -55,6 +90,7 @@ int RunRestoreUndo(Console& console, const RestoreUndoFlags& flags) {
                        "undo " + restore + " in " + directory,
                        {{"id", journal->id}, {"member", journal->member}, {"data_dir", directory}});
   if (!flags.dry_run.given()) {
+    TellBackupsOfUndo(console, *journal);
     Note(console,
          "take a backup once the cluster is healthy; until then, \"latest\" may refer to the "
          "undone restore");

@@ -173,7 +173,10 @@ std::string Summarize(const Plan& plan, const TextOptions& options) {
             "\n";
   }
   for (const Finding& remark : plan.remarks) {
-    if (remark.severity < Severity::kWarning) continue;
+    if (remark.severity < Severity::kWarning) {
+      if (remark.subject == kPinSubject) text += "NOTE      " + Visible(remark.found) + "\n";
+      continue;
+    }
     text += "RISK      " + Visible(remark.subject + ": " + remark.found) + "\n";
   }
   if (!plan.distribution.empty()) return text + ReferToRecover(plan, options);

@@ -8,6 +8,9 @@
 
 namespace warden::restore {
 
+// The subject of the remark about the pin, which even the summary shows.
+inline constexpr const char* kPinSubject = "pin";
+
 struct TextOptions {
   // As the run is to be called: where the plan was written. Empty: a place to be filled in.
   std::string plan_file;

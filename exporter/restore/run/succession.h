@@ -24,6 +24,15 @@ backup::RestoredCluster SuccessorOf(const Plan& plan, WallTime at);
 Result<std::optional<Files::Path>> TellCatalogue(Files& files, const Plan& plan,
                                                  const Files::Path& snapshot, WallTime now);
 
+// Pins the plan's backup for a week, and returns a clause that says so. Returns "" if the backup
+// directory does not have that backup.
+Result<std::string> PinSource(Files& files, const Plan& plan, const Files::Path& catalogue,
+                              WallTime now);
+
+// backup::RecordUndo, with the rights of the directory's owner.
+Result<bool> RecordUndo(Files& files, const Files::Path& catalogue, std::uint64_t restored_id,
+                        WallTime now);
+
 // The cluster of a plan, or of the receipt of a run.
 struct Successor {
   backup::RestoredCluster cluster;

@@ -62,7 +62,7 @@ class WithoutSsh(Scenario):
         for warden in world.wardens:
             expect(report, warden.run("backup", "take"), 0)
             expect(report, warden.run("status"), 0)
-            has_paged = (warden.directory / "loss.json").exists()
+            has_paged = json.loads((warden.directory / "loss.json").read_text())["loss"]
             report.judge("accepted", f"{warden} reported a loss" if has_paged else None)
 
     @staticmethod

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "exporter/backup/loss_record.h"
+#include "exporter/backup/reliance.h"
 #include "tests/unit/backup/fault_worlds.h"
 
 namespace warden::backup {
@@ -47,6 +48,13 @@ TEST_F(PruneTest, KeepsTheLastBackupBeforeARestoreAlthoughAnotherHasALaterDate) 
                 restored.cluster_id = 0xb2;
               }).ok());
   EXPECT_EQ(PruneToLastOne(), (Ids{ids_[3], ids_[2], ids_[1]}));
+}
+
+TEST_F(PruneTest, AnAdoptionKeepsItsBackupAndNoOther) {
+  for (const int i : {1, 3}) {
+    ASSERT_TRUE(Pin(disk_, kDirectory, ids_[i], MakeOldHistoryPin(kNow)).ok());
+  }
+  EXPECT_EQ(PruneToLastOne(), (Ids{ids_[3], ids_[1]}));
 }
 
 TEST_F(PruneTest, IsPausedByAWipeThatFollowsALongGapOrAClockStep) {

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "exporter/backup/revision_marks.h"
+#include "exporter/backup/transitions.h"
 #include "exporter/diagnosis/diagnose.h"
 #include "exporter/health/data_watch.h"
 #include "tests/unit/support/fake_clock.h"
@@ -136,23 +137,40 @@ TEST_F(RestoreRecordTest, DoesNotCoverARollbackEvenIfItIsDatedAhead) {
   EXPECT_TRUE(Pages(kRestored, 1050));
 }
 
-TEST_F(RestoreRecordTest, CoversAnUndo) {
+TEST_F(RestoreRecordTest, DoesNotCoverAReturnToTheOldData) {
   Restore();
-  EXPECT_FALSE(Pages(kOriginal, 510));
-}
-
-TEST_F(RestoreRecordTest, DoesNotCoverAReturnToTheOldDataDaysLater) {
-  Restore();
-  clock_.Advance(std::chrono::days(2));
-  EXPECT_FALSE(Pages(kRestored, 2000));
   EXPECT_TRUE(Pages(kOriginal, 510));
 }
 
-TEST_F(RestoreRecordTest, DoesNotCoverARestoreThatWasAbandonedDaysAgo) {
+TEST_F(RestoreRecordTest, AnUndoThatIsRecordedLateEndsTheAlert) {
+  Restore();
+  EXPECT_TRUE(Pages(kOriginal, 510));
+  ASSERT_TRUE(*backup::RecordUndo(files_, dir_.path(), kRestored, clock_.Now()));
+  EXPECT_FALSE(Pages(kOriginal, 511));
+}
+
+TEST_F(RestoreRecordTest, ARecordedUndoDoesNotCoverAWipe) {
+  Restore();
+  ASSERT_TRUE(*backup::RecordUndo(files_, dir_.path(), kRestored, clock_.Now()));
+  EXPECT_TRUE(Pages(kOriginal, 20));
+  EXPECT_TRUE(Pages(kOriginal, 5000)) << "new writes do not bring the data back";
+}
+
+TEST_F(RestoreRecordTest, CoversAPlanThatIsRunDaysLater) {
   Serve(Record(kOriginal, kRestored));
   clock_.Advance(std::chrono::days(2));
   EXPECT_FALSE(Pages(kOriginal, 900));
-  EXPECT_TRUE(Pages(kRestored, 1000));
+  EXPECT_FALSE(Pages(kRestored, 1000));
+}
+
+// Each instance imports the record of whatever it backs up, even if that is a stranger's restore.
+TEST_F(RestoreRecordTest, TheRestoreOfAnotherClusterDoesNotEndALoss) {
+  ASSERT_TRUE(Pages(kOriginal, 1));
+  clock_.Advance(Seconds(1));
+  const diagnosis::DataMark found{.cluster_id = kRestored, .revision = 1000, .at = clock_.Now()};
+  const std::string record = Record(kThird, kRestored);
+  ASSERT_TRUE(backup::NoteSnapshot(files_, dir_.path(), found, clock_.Now(), record).ok());
+  EXPECT_FALSE(backup::CheckRetentionMayDelete(files_, dir_.path()).ok());
 }
 
 TEST_F(RestoreRecordTest, PagesOnlyWhileTheRecordCannotBeRead) {

@@ -9,6 +9,8 @@
 #include <string>
 
 #include "exporter/backup/lineage.h"
+#include "exporter/backup/reliance.h"
+#include "exporter/offsite/old_history.h"
 #include "exporter/offsite/render.h"
 #include "exporter/offsite/share.h"
 #include "tests/unit/offsite/copies.h"
@@ -124,6 +126,27 @@ TEST_F(DestinationTest, RefusesAnotherClusterUntilItIsAdopted) {
   ASSERT_TRUE(Look().Adopt(kStaging, 0, Patience()).ok());
   EXPECT_EQ(Copy().message(), "");
   EXPECT_EQ(Look().records().ListClusters().size(), 1U);
+}
+
+TEST_F(DestinationTest, PinsTheLastCopyOfAHistoryThatOnlyTheDestinationHas) {
+  Store(1);
+  const backup::Manifest last = Store(2);
+  ASSERT_TRUE(Copy().ok());
+  MoveToMachine("staging");
+  StoreOf(kStaging, 3);
+  metrics::Instruments instruments;
+  Result<Round> round =
+      ReadDestination(source_, Look().config(), {}, {{}, instruments}, Patience());
+  ASSERT_TRUE(round.ok()) << round.status().message();
+  const backup::Brief* copy = FindLastCopyOfOthers(*round, kStaging);
+  ASSERT_NE(copy, nullptr);
+  ASSERT_TRUE(PinCopy(*round, *copy, backup::MakeOldHistoryPin(clock_.Now())).ok());
+
+  ASSERT_TRUE(Look().Adopt(kStaging, 0, Patience()).ok());
+  ASSERT_EQ(Copy().message(), "");
+  const Marks marks = Look().records().MarksOf(last.id, {});
+  EXPECT_TRUE(marks.IsPinned(clock_.Now() + std::chrono::days(29)));
+  EXPECT_FALSE(marks.IsPinned(clock_.Now() + std::chrono::days(31)));
 }
 
 TEST_F(DestinationTest, RefusesTheSameIdWithAnotherKey) {

@@ -2,6 +2,8 @@
 #include "exporter/restore/run/succession.h"
 
 #include "exporter/backup/catalogue.h"
+#include "exporter/backup/changes.h"
+#include "exporter/restore/planner.h"
 #include "tests/unit/restore/run/planned.h"
 #include "tests/unit/support/faulty_files.h"
 #include "tests/unit/support/golden_text.h"
@@ -43,6 +45,24 @@ TEST_F(Succession, IsToldToTheCatalogueOfTheBackup) {
                                                             .revision = plan_.new_revision(),
                                                             .plan_id = plan_.id,
                                                             .at = clock_.Now()}}));
+}
+
+TEST_F(Succession, APlanPinsItsBackupForAWeekOrReportsTheRisk) {
+  plan_.snapshot.backup_id = kId;
+  plan_.snapshot.file = path_;
+  testing::FaultyFiles faulty(disk_, Code::kPermissionDenied);
+  faulty.FailWhere([](testing::FileOperation, const Files::Path& path) {
+    return path.filename() == backup::kChangesLockName;
+  });
+  Plan unpinned = plan_;
+  ASSERT_TRUE(PublishPlan(faulty, unpinned, "/catalogue/first-plan", clock_.Now()).ok());
+  EXPECT_EQ(unpinned.remarks.front().severity, Severity::kWarning);
+  EXPECT_TRUE(testing::HasParts(unpinned.remarks.front().found, {"backup pin"}));
+
+  ASSERT_TRUE(PublishPlan(disk_, plan_, "/catalogue/second-plan", clock_.Now()).ok());
+  const backup::Manifest manifest = *backup::ReadManifest(disk_, path_.parent_path(), kId);
+  EXPECT_TRUE(manifest.pinned(clock_.Now() + std::chrono::days(6)));
+  EXPECT_FALSE(manifest.pinned(clock_.Now() + std::chrono::days(8)));
 }
 
 TEST_F(Succession, IsOfNoOtherSnapshot) {

@@ -1,0 +1,29 @@
+#include "exporter/offsite/old_history.h"
+
+#include "exporter/backup/changes.h"
+
+namespace warden::offsite {
+
+const backup::Brief* FindLastCopyOfOthers(const Round& round, std::uint64_t heir) {
+  if (!round.listing) return nullptr;
+  for (auto each = round.copies.rbegin(); each != round.copies.rend(); ++each) {
+    const backup::Brief& copy = each->second;
+    if (copy.cluster_id == heir || !copy.verified() || copy.is_assembled) continue;
+    if (round.CheckListed(copy).ok()) return &copy;
+  }
+  return nullptr;
+}
+
+Status PinCopy(Round& round, const backup::Brief& copy, const backup::Hold& pin) {
+  const DestinationRecords& records = round.destination.records();
+  if (records.HasUnreadableMarks(copy.id)) {
+    return {Code::kFailedPrecondition, "its current pins cannot be read, and would be replaced"};
+  }
+  const Status local = backup::Pin(round.files(), round.directory(), copy.id, pin).status();
+  if (local.code() != Code::kNotFound) WARDEN_RETURN_IF_ERROR(local);
+  Marks marks = records.MarksOf(copy.id, Marks::Of(copy));
+  marks.holds.push_back(pin);
+  return round.destination.WriteMarks(copy.id, marks, 0, round.Limit()).status();
+}
+
+}  // namespace warden::offsite
