@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "exporter/backup/inconsistent_members.h"
 #include "exporter/backup/loss_record.h"
 #include "exporter/backup/prune.h"
 #include "exporter/backup/summary_cache.h"
@@ -203,6 +204,12 @@ Status Reclaimer::CheckMayTake(const ReclaimStep& step) const {
   // `now` ignores a recent jump of the clock, but what was recorded since then has the new time.
   if (trouble.empty()) {
     trouble = FindRecordedTrouble(summary->backups, lineage, context_.env.clock.Now());
+  }
+  // A backup that leaves out the inconsistent member does not show that it was repaired.
+  const std::optional<Manifest>& newest = summary->newest_good;
+  if (trouble.empty() && newest &&
+      !FindInconsistentMembers(*summary, newest->members, context_.now).empty()) {
+    trouble = "a member has inconsistent data";
   }
   if (trouble.empty()) trouble = context_.find_live_trouble();
   return trouble.empty() ? Status() : KeepsHistoryBecause(trouble);

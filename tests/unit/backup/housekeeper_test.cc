@@ -157,6 +157,12 @@ TEST_F(HousekeeperTest, AHashMismatchLastsUntilABackupShowsAgreement) {
   clock_.Advance(std::chrono::hours(12));
   ExpectNothingIsGivenUp();
   Store(6);
+  Change(6, [](Manifest& backup) { backup.members = {{.id = 1}, {.id = 2}}; });
+  ExpectNothingIsGivenUp();
+  Change(6, [](Manifest& backup) {
+    backup.verification_level = 3;
+    backup.attestation.votes = {{1, true}, {2, true}};
+  });
   ExpectThinningResumes();
 }
 
