@@ -33,7 +33,7 @@ Hold MakeOldHistoryPin(WallTime now) {
 }
 
 std::string DescribePin(const std::string& backup_id, const Hold& pin) {
-  return fmt::format("backup {} is pinned until {} UTC", backup_id, Absolute(pin.until.value()));
+  return fmt::format("backup {} is pinned until {}", backup_id, Absolute(pin.until.value()));
 }
 
 Result<std::string> FindLastOfOldHistory(Files& files, const Files::Path& directory, WallTime now) {
