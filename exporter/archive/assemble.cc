@@ -1,6 +1,7 @@
 #include "exporter/archive/assemble.h"
 
 #include <random>
+#include <utility>
 
 #include "exporter/archive/write_moment.h"
 #include "exporter/backup/catalogue.h"
@@ -71,12 +72,11 @@ void SetOrigin(const Base& base, const Provenance& segments, const DigestKeys& k
   backup::Sign(manifest, is_proven ? keys : DigestKeys());
 }
 
-Result<backup::Manifest> VerifyAndDescribe(const ArchiveReader& archive, const FoundMoment& found,
-                                           PastOfKeys past, const Files::Path& path,
-                                           const AssembleContext& context) {
-  WARDEN_ASSIGN_OR_RETURN(
-      const snapshot::Verification verification,
-      snapshot::VerifyFile(context.env.files, path, {.stop = context.env.stop}));
+// `verification` describes the complete file at `path`.
+Result<backup::Manifest> CheckAndDescribe(const ArchiveReader& archive, const FoundMoment& found,
+                                          PastOfKeys past, const Files::Path& path,
+                                          snapshot::Verification verification,
+                                          const AssembleContext& context) {
   if (!verification.ok()) {
     return Status(Code::kDataLoss,
                   "the assembled snapshot is damaged: " + verification.FirstFinding());
@@ -88,6 +88,10 @@ Result<backup::Manifest> VerifyAndDescribe(const ArchiveReader& archive, const F
   }
   backup::Manifest manifest = Describe(found, past, verification, context.env.clock.Now());
   SetOrigin(found.base, archive.provenance(), context.keys, manifest);
+  if (context.verified == nullptr) return manifest;
+  WARDEN_ASSIGN_OR_RETURN(const auto file, context.env.files.Open(path));
+  WARDEN_ASSIGN_OR_RETURN(verification.state, file->State());
+  *context.verified = std::move(verification);
   return manifest;
 }
 
@@ -129,12 +133,15 @@ Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const Arch
       disk::Reservation::Make(files, output.path(), SpaceForMoment(found, context)));
   const PastOfKeys past = ChoosePast(archive, found, context.quota_bytes);
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file, files.Create(output.path()));
-  WARDEN_RETURN_IF_ERROR(WriteMoment(
-      archive, found, {files, *file, output.path(), past, context.env.stop, context.meter}));
+  WARDEN_ASSIGN_OR_RETURN(
+      snapshot::Verification verification,
+      WriteAndVerifyMoment(archive, found,
+                           {files, *file, output.path(), past, context.env.stop, context.meter}));
   WARDEN_RETURN_IF_ERROR(file->Sync());
   WARDEN_RETURN_IF_ERROR(file->Close());
-  WARDEN_ASSIGN_OR_RETURN(backup::Manifest manifest,
-                          VerifyAndDescribe(archive, found, past, output.path(), context));
+  WARDEN_ASSIGN_OR_RETURN(
+      backup::Manifest manifest,
+      CheckAndDescribe(archive, found, past, output.path(), std::move(verification), context));
   if (const std::optional<backup::Manifest> same = FindSame(catalogue, manifest, context)) {
     return backup::Pin(files, catalogue, same->id, manifest.holds.front());
   }
@@ -156,15 +163,15 @@ Result<backup::Manifest> PreviewBackup(const Files::Path& catalogue, const Archi
         disk::CheckSpace(context.env.files, catalogue, SpaceForMoment(found, context)));
   }
   const PastOfKeys past = ChoosePast(archive, found, context.quota_bytes);
-  const Status written = WriteMoment(
+  Result<snapshot::Verification> written = WriteAndVerifyMoment(
       archive, found,
       {context.env.files, file.file(), file.path(), past, context.env.stop, context.meter});
   // Only the preview needs this room, so the caller must not take it for a full catalogue.
-  if (written.code() == Code::kResourceExhausted) {
-    return written.WithCode(Code::kFailedPrecondition);
+  if (written.status().code() == Code::kResourceExhausted) {
+    return written.error().WithCode(Code::kFailedPrecondition);
   }
-  WARDEN_RETURN_IF_ERROR(written);
-  return VerifyAndDescribe(archive, found, past, file.path(), context);
+  WARDEN_RETURN_IF_ERROR(written.status());
+  return CheckAndDescribe(archive, found, past, file.path(), *std::move(written), context);
 }
 
 }  // namespace warden::archive

@@ -25,6 +25,8 @@ struct AssembleContext {
   std::optional<std::uint64_t> quota_bytes = {};  // see ChoosePast
   mvcc::Progress meter = {};                      // of the writing
   disk::Request space = {};                       // without the size
+  // Receives the verification of the new file, so that it is not hashed again; may be null.
+  snapshot::Verification* verified = nullptr;
 };
 
 // Writes a replayed moment, verifies the file, and publishes it in the catalogue, dated to the

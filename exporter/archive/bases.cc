@@ -6,7 +6,6 @@
 
 #include "exporter/backup/local_forms.h"
 #include "exporter/backup/summary_cache.h"
-#include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
 #include "exporter/snapshot/stored_file.h"
 #include "exporter/snapshot/verify.h"
@@ -62,16 +61,15 @@ Result<OpenSnapshot> OpenSnapshotFile(Files& files, const Files::Path& path) {
   return snapshot;
 }
 
-Result<std::string> HashFile(const ReadableFile& file, const std::stop_token& stop) {
-  Sha256 digest;
+Status AddToDigest(const ReadableFile& file, const std::stop_token& stop, Sha256& digest) {
   std::vector<std::byte> buffer(kSha256ReadBytes);
   for (std::uint64_t at = 0; !stop.stop_requested();) {
     WARDEN_ASSIGN_OR_RETURN(const std::size_t count, file.ReadAt(at, buffer));
-    if (count == 0) return digest.Digest();
+    if (count == 0) return {};
     digest.Add(AsText(std::span(buffer).first(count)));
     at += count;
   }
-  return Status(Code::kCancelled, "cancelled");
+  return {Code::kCancelled, "cancelled"};
 }
 
 Result<Base> OpenBase(Files& files, const Files::Path& catalogue, const backup::Manifest& listed,

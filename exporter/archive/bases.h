@@ -10,6 +10,7 @@
 
 #include "exporter/archive/eras.h"
 #include "exporter/backup/manifest_proof.h"
+#include "exporter/base/sha256.h"
 #include "exporter/mvcc/key_space.h"
 #include "exporter/snapshot/verify.h"
 
@@ -49,7 +50,7 @@ Result<Base> OpenBase(Files& files, const Files::Path& catalogue, const backup::
                       const DigestKeys& keys, const std::stop_token& stop,
                       const snapshot::Verification* known = nullptr);
 
-// Returns the file's SHA-256 as raw bytes.
-Result<std::string> HashFile(const ReadableFile& file, const std::stop_token& stop);
+// Adds the whole file to the digest.
+Status AddToDigest(const ReadableFile& file, const std::stop_token& stop, Sha256& digest);
 
 }  // namespace warden::archive

@@ -1,11 +1,15 @@
 #include "exporter/archive/write_moment.h"
 
 #include <functional>
+#include <future>
 #include <span>
 #include <utility>
 
+#include "exporter/base/sha256.h"
+#include "exporter/base/text.h"
 #include "exporter/datadir/database.h"
 #include "exporter/datadir/encode.h"
+#include "exporter/snapshot/stream_check.h"
 
 namespace warden::archive {
 namespace {
@@ -44,25 +48,64 @@ std::vector<datadir::BucketEntry> EntriesOf(const FoundMoment& moment, PastOfKey
 }
 
 Status AddArchived(const History& history, const FoundMoment& moment,
-                   const std::function<bool(std::uint64_t)>& keeps,
+                   const std::function<bool(const ArchivedRecord&)>& keeps,
                    const datadir::RecordEdits::Add& add, const std::stop_token& stop) {
-  std::uint64_t number = 0;
-  if (keeps) {
-    WARDEN_RETURN_IF_ERROR(moment.base.snapshot->keys->ForEach(
-        [&](const mvcc::Entry& entry) {
-          number = entry.number + 1;
-          return true;
-        },
-        stop));
-  }
   return history.ForEachRecordUntil(
       moment.position, moment.revision,
       [&](std::int64_t revision, const ArchivedRecord& record) {
-        if (keeps && !keeps(number++)) return Status();
+        if (!keeps(record)) return Status();
         const std::string key = datadir::RevisionKey(revision, record.sub);
         return add(record.is_delete ? key + "t" : key, record.record);
       },
       stop);
+}
+
+// Returns the size of the database.
+Result<std::uint64_t> WriteRecords(const FoundMoment& moment, const datadir::RecordEdits& records,
+                                   const MomentOutput& output) {
+  const OpenSnapshot& base = *moment.base.snapshot;
+  datadir::BucketEdits edits;
+  edits.Add(EntriesOf(moment, output.past));
+  WARDEN_ASSIGN_OR_RETURN(
+      const datadir::WrittenDatabase written,
+      datadir::WriteDatabase({.file = *base.file, .database_bytes = base.database_bytes}, edits,
+                             output.file, output.stop, output.progress, records));
+  return written.size_bytes;
+}
+
+Result<std::uint64_t> WriteState(const ArchiveReader& archive, const FoundMoment& moment,
+                                 const MomentOutput& output) {
+  const History history(archive, archive.EraOf(moment.base.manifest));
+  const bool keeps_all = output.past == PastOfKeys::kAll;
+  mvcc::VisibleRecords visible;
+  if (!keeps_all) {
+    const mvcc::RecordSource joined =
+        JoinRecords(*moment.base.snapshot->keys, history, moment.position, moment.revision);
+    WARDEN_ASSIGN_OR_RETURN(visible, mvcc::FindVisible(joined, moment.revision, output.stop));
+  }
+  // The archived records are numbered after the base's records, which are written first.
+  std::uint64_t next = 0;
+  const auto keeps_next = [&](const auto& /*record*/) {
+    return keeps_all || visible.IsKept(next++);
+  };
+  const auto add_archived = [&](const datadir::RecordEdits::Add& add) {
+    return AddArchived(history, moment, keeps_next, add, output.stop);
+  };
+  return WriteRecords(moment, {.keeps = keeps_next, .more = add_archived}, output);
+}
+
+// The database cannot be hashed while it is written, because its first pages are written last.
+Result<snapshot::StreamSummary> AppendTrailer(const MomentOutput& output) {
+  WARDEN_ASSIGN_OR_RETURN(const auto written, output.files.Open(output.path));
+  WARDEN_ASSIGN_OR_RETURN(const FileState state, written->State());
+  Sha256 digest;
+  WARDEN_RETURN_IF_ERROR(AddToDigest(*written, output.stop, digest));
+  const std::string trailer = digest.Digest();
+  WARDEN_RETURN_IF_ERROR(output.file.Append(std::as_bytes(std::span(trailer))));
+  digest.Add(trailer);
+  return snapshot::StreamSummary{.size_bytes = state.size_bytes + trailer.size(),
+                                 .sha256 = FormatHex(digest.Digest()),
+                                 .database_sha256 = FormatHex(trailer)};
 }
 
 }  // namespace
@@ -84,29 +127,28 @@ PastOfKeys ChoosePast(const ArchiveReader& archive, const FoundMoment& moment,
 
 Status WriteMoment(const ArchiveReader& archive, const FoundMoment& moment,
                    const MomentOutput& output) {
-  const OpenSnapshot& base = *moment.base.snapshot;
-  const History history(archive, archive.EraOf(moment.base.manifest));
-  datadir::BucketEdits edits;
-  edits.Add(EntriesOf(moment, output.past));
-  datadir::RecordEdits records;
-  mvcc::VisibleRecords visible;
-  if (output.past == PastOfKeys::kDropped) {
-    WARDEN_ASSIGN_OR_RETURN(
-        visible,
-        mvcc::FindVisible(JoinRecords(*base.keys, history, moment.position, moment.revision),
-                          moment.revision, output.stop));
-    records.keeps = [&visible](std::uint64_t number) { return visible.IsKept(number); };
-  }
-  records.more = [&](const datadir::RecordEdits::Add& add) {
-    return AddArchived(history, moment, records.keeps, add, output.stop);
-  };
-  WARDEN_RETURN_IF_ERROR(
-      datadir::WriteDatabase({.file = *base.file, .database_bytes = base.database_bytes}, edits,
-                             output.file, output.stop, output.progress, records)
-          .status());
+  WARDEN_RETURN_IF_ERROR(WriteState(archive, moment, output).status());
+  return AppendTrailer(output).status();
+}
+
+Result<snapshot::Verification> WriteAndVerifyMoment(const ArchiveReader& archive,
+                                                    const FoundMoment& moment,
+                                                    const MomentOutput& output) {
+  WARDEN_ASSIGN_OR_RETURN(const std::uint64_t database_bytes, WriteState(archive, moment, output));
   WARDEN_ASSIGN_OR_RETURN(const auto written, output.files.Open(output.path));
-  WARDEN_ASSIGN_OR_RETURN(const std::string trailer, HashFile(*written, output.stop));
-  return output.file.Append(std::as_bytes(std::span(trailer)));
+  auto inspection = std::async(std::launch::async, [&] {
+    return mvcc::Inspect(*written, database_bytes,
+                         {.threads = 1, .stop = output.stop, .progress = {}});
+  });
+  WARDEN_ASSIGN_OR_RETURN(const snapshot::StreamSummary digests, AppendTrailer(output));
+  WARDEN_ASSIGN_OR_RETURN(snapshot::Verification verification,
+                          snapshot::FromInspection(inspection.get()));
+  verification.size_bytes = digests.size_bytes;
+  verification.database_bytes = database_bytes;
+  verification.has_trailer = true;
+  verification.sha256 = digests.sha256;
+  verification.database_sha256 = digests.database_sha256;
+  return verification;
 }
 
 }  // namespace warden::archive

@@ -7,6 +7,7 @@
 
 #include "exporter/archive/moment.h"
 #include "exporter/mvcc/inspect.h"
+#include "exporter/snapshot/verify.h"
 
 namespace warden::archive {
 
@@ -34,5 +35,11 @@ struct MomentOutput {
 // Writes the database, followed by the SHA-256 trailer that `etcdctl snapshot save` adds.
 Status WriteMoment(const ArchiveReader& archive, const FoundMoment& moment,
                    const MomentOutput& output);
+
+// Also reads the file back and verifies it, with the same pass of SHA-256 that yields the trailer.
+// Damage is reported in the result, as by snapshot::VerifyFile, but the result has no file state.
+Result<snapshot::Verification> WriteAndVerifyMoment(const ArchiveReader& archive,
+                                                    const FoundMoment& moment,
+                                                    const MomentOutput& output);
 
 }  // namespace warden::archive

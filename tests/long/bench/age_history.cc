@@ -277,7 +277,9 @@ class Installation {
         datadir::WriteDatabase({*from.file, from.database_bytes}, none, *file, {}, {}, records)
             .status());
     WARDEN_ASSIGN_OR_RETURN(const auto written, files_.Open(path));
-    WARDEN_ASSIGN_OR_RETURN(const std::string trailer, archive::HashFile(*written, {}));
+    Sha256 digest;
+    WARDEN_RETURN_IF_ERROR(archive::AddToDigest(*written, {}, digest));
+    const std::string trailer = digest.Digest();
     WARDEN_RETURN_IF_ERROR(file->Append(std::as_bytes(std::span(trailer))));
     WARDEN_ASSIGN_OR_RETURN(const auto verified, snapshot::VerifyFile(files_, path, {}));
     base_.size_bytes = verified.size_bytes;
