@@ -299,7 +299,8 @@ Result<backup::Manifest> ArchivedStates::Publish(const archive::FoundMoment& fou
       .env = env_,
       .keys = keys_,
       .quota_bytes = quota_bytes ? quota_bytes : access_.cluster.quota_backend_bytes,
-      .meter = env_.progress.Measure("snapshot")};
+      .meter = env_.progress.Measure("snapshot"),
+      .verified = access_.fetch.verified.get()};
   return preview == nullptr
              ? archive::AssembleBackup(catalogue_, *reader_, found, context)
              : archive::PreviewBackup(catalogue_, *reader_, found, *preview, context);

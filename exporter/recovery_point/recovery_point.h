@@ -81,7 +81,7 @@ struct Location {
   std::vector<backup::RevisionMark> seen = {};  // the newest revisions in the archive
   // With Request::prefers_backup: see ArchivedStates::ListNewerValues.
   std::map<std::string, std::int64_t> newer_values = {};
-  // Of the copy that was fetched last, for snapshot::VerifyOptions::known.
+  // Of the file that was fetched or assembled last, for snapshot::VerifyOptions::known.
   std::shared_ptr<snapshot::Verification> verified = std::make_shared<snapshot::Verification>();
 
   // Adds to the error about a damaged backup how another backup can be restored.

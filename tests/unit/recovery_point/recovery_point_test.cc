@@ -143,6 +143,35 @@ TEST_F(OpenArchiveTest, ARestoreMakesOneBackupOfItsTarget) {
   EXPECT_EQ(OpenInCluster(request)->location.manifest->id, point->location.manifest->id);
 }
 
+TEST_F(OpenArchiveTest, ARestoreReusesTheVerificationOnlyOfAnUnchangedAssembledFile) {
+  const auto point = OpenInCluster({.source = "latest", .is_for_restore = true});
+  ASSERT_TRUE(point.ok()) << point.status().message();
+  const snapshot::Verification& known = *point->location.verified;
+  const auto fresh = snapshot::VerifyFile(posix_, point->file.path(), {});
+  ASSERT_TRUE(fresh.ok() && fresh->ok());
+  EXPECT_EQ(known.state, fresh->state);
+  EXPECT_EQ(known.sha256, fresh->sha256);
+  EXPECT_EQ(known.database_sha256, fresh->database_sha256);
+  EXPECT_EQ(known.size_bytes, fresh->size_bytes);
+  EXPECT_EQ(known.database_bytes, fresh->database_bytes);
+  writer_.Damage(point->file.path());
+  EXPECT_FALSE(snapshot::VerifyFile(posix_, point->file.path(), {.known = &known})->ok());
+}
+
+TEST_F(OpenArchiveTest, ARestoreRefusesADamagedBaseOrSegment) {
+  const Request request{
+      .source = "latest", .target = {.revision = history_.last()}, .is_for_restore = true};
+  Configure(false);
+  writer_.Damage(PathOf(base_));
+  EXPECT_EQ(OpenInCluster(request).status().code(), Code::kDataLoss);
+  writer_.Damage(PathOf(base_));  // flips the bit back
+  EXPECT_TRUE(OpenInCluster(request).ok());
+  for (const std::string& name : NamesIn(source_.directory / "archive")) {
+    if (name.ends_with(".seg.zst")) writer_.Damage(source_.directory / "archive" / name);
+  }
+  EXPECT_EQ(OpenInCluster(request).status().code(), Code::kDataLoss);
+}
+
 TEST_F(OpenArchiveTest, ABackupIsExactlyThisBackupAndTellsOfNewerData) {
   const auto named = OpenInCluster({.source = base_.id, .is_for_restore = true});
   ASSERT_TRUE(named.ok()) << named.status().message();
