@@ -151,4 +151,31 @@ Result<snapshot::Verification> WriteAndVerifyMoment(const ArchiveReader& archive
   return verification;
 }
 
+Status WriteChanges(const ArchiveReader& archive, const FoundMoment& moment,
+                    const MomentOutput& output) {
+  const History history(archive, archive.EraOf(moment.base.manifest));
+  const auto archived = [&](const mvcc::KeySpace::Visitor& visitor, const std::stop_token& stop) {
+    std::uint64_t number = 0;
+    const auto visit = [&](std::int64_t revision, const ArchivedRecord& record) {
+      // FindVisible wants every record up to the revision, so the visitor never stops early.
+      visitor({.number = number++, .record = record.Parse(revision), .raw = {}});
+      return Status();
+    };
+    return history.ForEachRecordUntil(moment.position, moment.revision, visit, stop);
+  };
+  WARDEN_ASSIGN_OR_RETURN(const mvcc::VisibleRecords visible,
+                          mvcc::FindVisible(archived, moment.revision, output.stop));
+  std::uint64_t next = 0;
+  const auto keeps_next = [&](const ArchivedRecord& record) {
+    return visible.Contains(next++) || record.is_delete;
+  };
+  const auto add_archived = [&](const datadir::RecordEdits::Add& add) {
+    return AddArchived(history, moment, keeps_next, add, output.stop);
+  };
+  WARDEN_RETURN_IF_ERROR(
+      WriteRecords(moment, {.keeps = {}, .more = add_archived, .drops_all = true}, output)
+          .status());
+  return AppendTrailer(output).status();
+}
+
 }  // namespace warden::archive

@@ -42,4 +42,10 @@ Result<snapshot::Verification> WriteAndVerifyMoment(const ArchiveReader& archive
                                                     const FoundMoment& moment,
                                                     const MomentOutput& output);
 
+// Writes a snapshot without the records of the base: it has the deletions after the base, and the
+// values that they and later puts have not replaced. Read after the base, it yields the keys of the
+// moment. `output.past` must be kAll.
+Status WriteChanges(const ArchiveReader& archive, const FoundMoment& moment,
+                    const MomentOutput& output);
+
 }  // namespace warden::archive

@@ -116,7 +116,8 @@ Result<WrittenDatabase> WriteDatabase(const SnapshotFile& snapshot, const Bucket
   const EntryVisitor visitor{
       .bucket = [&](const bbolt::Bucket& bucket) { return merge.AddBucket(bucket); },
       .entry = [&](std::string_view bucket,
-                   const bbolt::Element& entry) { return merge.AddOld(bucket, entry); }};
+                   const bbolt::Element& entry) { return merge.AddOld(bucket, entry); },
+      .skipped_bucket = records.drops_all ? mvcc::kKeyBucket : std::string_view()};
   WARDEN_RETURN_IF_ERROR(ForEachEntry(source.database(), visitor, stop, progress));
   return merge.Finish(source.contents().compaction().revision);
 }

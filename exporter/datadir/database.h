@@ -37,6 +37,7 @@ struct RecordEdits {
   // Calls `add` for each entry that follows the records of the snapshot; empty: there are none.
   using Add = std::function<Status(std::string_view key, std::string_view value)>;
   std::function<Status(const Add& add)> more;
+  bool drops_all = false;  // the records of the snapshot are not even read
 };
 
 // Writes into `output`, which is new and empty and is not synced here. Pages are of the snapshot's

@@ -29,6 +29,7 @@ class Reading {
     WARDEN_RETURN_IF_ERROR(Trouble());
     for (const bbolt::Bucket& bucket : buckets) {
       if (visitor_.bucket) WARDEN_RETURN_IF_ERROR(visitor_.bucket(bucket));
+      if (!bucket.name.empty() && bucket.name == visitor_.skipped_bucket) continue;
       walker.Walk(bucket, [&](const bbolt::Node& leaf, bbolt::PageId /*page*/) {
         failed_ = Visit(bucket.name, leaf);
         return failed_.ok();

@@ -17,6 +17,7 @@ namespace warden::datadir {
 struct EntryVisitor {
   std::function<Status(const bbolt::Bucket& bucket)> bucket;  // may be empty
   std::function<Status(std::string_view bucket, const bbolt::Element& entry)> entry;
+  std::string_view skipped_bucket = {};  // its entries are not read
 };
 
 // kDataLoss at the first damage, even if the visitor has seen entries by then; a bucket inside of a
