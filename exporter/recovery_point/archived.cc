@@ -224,6 +224,8 @@ backup::Manifest ArchivedStates::Complete(const backup::Manifest& backup) const 
 }
 
 Result<archive::Base> ArchivedStates::OpenBase(const backup::Manifest& backup) {
+  if (access_.known_base && access_.known_base->manifest.id == backup.id)
+    return *access_.known_base;
   if (!backup.stored) {
     Result<archive::Base> here = OpenListedBase(access_, backup, keys_, env_);
     const Code code = here.status().code();
@@ -306,8 +308,15 @@ Result<backup::Manifest> ArchivedStates::Publish(const archive::FoundMoment& fou
              : archive::PreviewBackup(catalogue_, *reader_, found, *preview, context);
 }
 
-Result<ScratchFile> ArchivedStates::WriteScratch(const archive::FoundMoment& found) const {
+Result<ScratchFile> ArchivedStates::WriteScratch(const archive::FoundMoment& found,
+                                                 bool only_changes) const {
   WARDEN_ASSIGN_OR_RETURN(ScratchFile file, ScratchFile::Create(ScratchDirectory()));
+  if (only_changes) {
+    WARDEN_RETURN_IF_ERROR(archive::WriteChanges(
+        *reader_, found,
+        {.files = env_.files, .file = file.file(), .path = file.path(), .stop = env_.stop}));
+    return file;
+  }
   WARDEN_RETURN_IF_ERROR(archive::WriteMoment(
       *reader_, found,
       {.files = env_.files,

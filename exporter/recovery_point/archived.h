@@ -35,6 +35,7 @@ struct ArchiveAccess {
   std::optional<offsite::CopySearch> search = {};
   Seconds answer_time{120};          // for the first answer of the destination
   bool uses_upload_records = false;  // also without the catalogue; they can show damage
+  std::shared_ptr<const archive::Base> known_base = {};  // see Request::known_base
 };
 
 // A command that only reports waits so long for the first answer of a destination.
@@ -75,8 +76,9 @@ class ArchivedStates {
   Result<backup::Manifest> Publish(const archive::FoundMoment& found,
                                    std::optional<std::uint64_t> quota_bytes,
                                    ScratchFile* preview = nullptr) const;
-  // Writes a replayed state into a file that vanishes with the result.
-  Result<ScratchFile> WriteScratch(const archive::FoundMoment& found) const;
+  // Writes a replayed state, or only its changes after the base, into a file that vanishes with the
+  // result.
+  Result<ScratchFile> WriteScratch(const archive::FoundMoment& found, bool only_changes) const;
 
   // The risks that other clusters at the destination mean for a state of this cluster.
   Findings RemarkOnOthers(std::uint64_t cluster_id) const;

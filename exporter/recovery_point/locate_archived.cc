@@ -47,7 +47,7 @@ Status UseReplayed(const Request& request, const ArchivedStates& states,
                    const archive::FoundMoment& moment, Location& found) {
   found.manifest = moment.base.manifest;
   if (!request.is_for_restore) {
-    WARDEN_ASSIGN_OR_RETURN(ScratchFile file, states.WriteScratch(moment));
+    WARDEN_ASSIGN_OR_RETURN(ScratchFile file, states.WriteScratch(moment, request.reads_base));
     UseScratch(std::move(file), moment, found);
     return {};
   }
@@ -94,7 +94,8 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
                                       .destination = destination,
                                       .fetch = fetch,
                                       .scratch = found.scratch ? found.scratch->path() : "",
-                                      .search = offsite::CopySearch{wanted.revision, wanted.time}},
+                                      .search = offsite::CopySearch{wanted.revision, wanted.time},
+                                      .known_base = request.known_base},
                                      env);
   const bool is_configured = request.cluster->backup->archive.has_value();
   if (!opened.ok() && is_configured) return opened.error().WithContext("read the archive");
@@ -128,6 +129,9 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
   Append(found.remarks, states.RemarkOnOthers(moment->base.manifest.cluster_id));
   found.is_latest = !request.target.given();
   found.target = RecoveryTarget();
+  const bool uses_base = request.reads_base && moment->revision >= moment->position.revision;
+  found.base = uses_base ? moment->base.snapshot : nullptr;
+  found.revision = moment->revision;
   if (moment->is_replayed()) {
     WARDEN_RETURN_IF_ERROR(UseReplayed(request, states, *moment, found));
     return true;

@@ -343,8 +343,10 @@ Result<RecoveryPoint> Open(const Request& request, const Env& env) {
   if (point.location.target) point.target = *point.location.target;
   if (!request.is_for_restore) NoteRisks(point.location.remarks, env.progress);
   if (request.opens_keys) {
-    WARDEN_ASSIGN_OR_RETURN(point.snapshot, SnapshotFile::Open(env.files, point.file));
-    WARDEN_RETURN_IF_ERROR(CompareTrailer(env.files, point.location));
+    if (!point.location.base || point.location.assembled) {
+      WARDEN_ASSIGN_OR_RETURN(point.snapshot, SnapshotFile::Open(env.files, point.file));
+      WARDEN_RETURN_IF_ERROR(CompareTrailer(env.files, point.location));
+    }
     // The file is open now. Without its directory, a killed command leaves nothing behind.
     point.location.scratch.reset();
     point.location.acting.reset();

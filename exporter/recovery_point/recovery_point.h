@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/archive/bases.h"
 #include "exporter/backup/lineage.h"
 #include "exporter/backup/manifest.h"
 #include "exporter/backup/revision_marks.h"
@@ -48,6 +49,11 @@ struct Request {
   bool is_preview = false;
   // Also open the records of the snapshot, in RecoveryPoint::snapshot.
   bool opens_keys = false;
+  // With opens_keys: the caller can read Location::base, so no whole snapshot is assembled.
+  bool reads_base = false;
+  // A backup that this command has already verified and opened. It must not be the wanted state
+  // itself, unless the backup directory lists it. May be null.
+  std::shared_ptr<const archive::Base> known_base = {};
   // The quota of the restored cluster; nullopt: as the cluster had it.
   std::optional<std::uint64_t> quota_bytes = {};
 
@@ -72,6 +78,10 @@ struct Location {
   // The state that is only read. The manifest is then that of its base; in a preview, it is the
   // manifest that the restore would store.
   std::shared_ptr<ScratchFile> assembled = {};
+  // With Request::reads_base: the verified backup on which the archive has built the state at
+  // `revision`; may be null. `assembled` then has only the changes after it, or is null.
+  std::shared_ptr<const archive::OpenSnapshot> base = {};
+  std::int64_t revision = 0;
   std::shared_ptr<TemporaryDirectory> scratch = {};  // has the copies that are only read
   std::string name = {};                             // of the state, for messages
   // The target within the snapshot; nullopt: the target of the request.
@@ -92,7 +102,8 @@ struct RecoveryPoint {
   Location location;
   RecoveryTarget target;  // within the snapshot; empty if the snapshot was assembled for the target
   offsite::UnpackedFile file;
-  std::optional<SnapshotFile> snapshot = {};  // only with Request::opens_keys
+  // Only with Request::opens_keys, and not if Location::base is the whole state.
+  std::optional<SnapshotFile> snapshot = {};
 
   // Returns the revision at which `snapshot` must be read; without a target it is above all
   // revisions. Notes what is known about a time. `backups` is the directory that knows the times;
