@@ -117,6 +117,7 @@ Result<StateBefore> FindStateBefore(const recovery_point::Request& request,
   }
   WARDEN_RETURN_IF_ERROR(named);
   for (const std::string& remark : remarks) env.progress.Note(remark);
+  if (found.ok()) found->request.known_base = log->VerifiedBaseOf(since);
   return found;
 }
 

@@ -68,6 +68,11 @@ class ChangeLog {
   // Visits the records that such a revision has of these keys, the older records first.
   virtual Status VisitBase(std::int64_t base, const KeyTest& keys,
                            const ChangeVisitor& visitor) = 0;
+  // The backup that VisitBase has verified last, if it can be the Request::known_base of the state
+  // at this revision; otherwise null.
+  virtual std::shared_ptr<const archive::Base> VerifiedBaseOf(std::int64_t /*revision*/) {
+    return nullptr;
+  }
 
   // The limits of the log that the user must know.
   const std::vector<std::string>& remarks() const { return remarks_; }

@@ -17,9 +17,10 @@ namespace warden::keys {
 class Past {
  public:
   // `key_space` outlives the object. A revision behind the last of the snapshot means the last.
+  // `changes`, unless it is null, has the records after the snapshot, and also outlives the object.
   // Fails as mvcc::FindVisible.
   static Result<Past> At(const mvcc::KeySpace& key_space, std::int64_t revision,
-                         const std::stop_token& stop);
+                         const std::stop_token& stop, const mvcc::KeySpace* changes = nullptr);
   // These records replace those of the snapshot, and come last. They outlive the object.
   void Overlay(const mvcc::RecordsByKey& later) { later_ = &later; }
 
@@ -29,10 +30,10 @@ class Past {
   Status ForEach(const Visitor& visitor, const std::stop_token& stop) const;
 
  private:
-  Past(const mvcc::KeySpace& key_space, std::int64_t revision, mvcc::VisibleRecords visible)
-      : key_space_(&key_space), revision_(revision), visible_(std::move(visible)) {}
+  Past(mvcc::RecordSource records, std::int64_t revision, mvcc::VisibleRecords visible)
+      : records_(std::move(records)), revision_(revision), visible_(std::move(visible)) {}
 
-  const mvcc::KeySpace* key_space_;
+  mvcc::RecordSource records_;
   std::int64_t revision_;
   mvcc::VisibleRecords visible_;
   const mvcc::RecordsByKey* later_ = nullptr;

@@ -106,7 +106,8 @@ KeyRestorer::KeyRestorer(Past past, std::string source_name, RestoreOptions opti
 
 Result<KeyRestorer> KeyRestorer::Prepare(const RestoreSource& source, const RestoreOptions& options,
                                          const Context& context) {
-  WARDEN_ASSIGN_OR_RETURN(Past past, Past::At(source.keys, source.revision, context.env.stop));
+  WARDEN_ASSIGN_OR_RETURN(Past past,
+                          Past::At(source.keys, source.revision, context.env.stop, source.changes));
   if (source.later_values != nullptr) past.Overlay(*source.later_values);
   KeyRestorer restorer(std::move(past), source.name, options, context);
   WARDEN_RETURN_IF_ERROR(restorer.Plan(source));

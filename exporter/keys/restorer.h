@@ -21,10 +21,11 @@ namespace warden::keys {
 // An opened snapshot, and what is known about its origin.
 struct RestoreSource {
   const mvcc::KeySpace& keys;
-  std::int64_t revision = 0;     // the state to restore
-  std::string name;              // a backup ID or file, for messages and the undo file
-  std::string file;              // for messages
-  std::uint64_t cluster_id = 0;  // 0: unknown
+  const mvcc::KeySpace* changes = nullptr;  // the archived records that follow `keys`
+  std::int64_t revision = 0;                // the state to restore
+  std::string name;                         // a backup ID or file, for messages and the undo file
+  std::string file;                         // for messages
+  std::uint64_t cluster_id = 0;             // 0: unknown
   backup::Lineage lineage = {};
   // Keys that have a newer value in the archive, each with the revision of its deletion, or 0.
   const std::map<std::string, std::int64_t>* newer_values = nullptr;

@@ -84,6 +84,7 @@ Result<std::unique_ptr<OpenedSource>> OpenSource(const SourceOptions& wanted,
     WARDEN_ASSIGN_OR_RETURN(
         state, history::FindStateBefore(request, search, selector, options.encryption, env));
   }
+  state.request.reads_base = true;
   WARDEN_ASSIGN_OR_RETURN(recovery_point::RecoveryPoint opened_point,
                           recovery_point::Open(state.request, env));
   auto opened = std::make_unique<OpenedSource>(
@@ -93,15 +94,21 @@ Result<std::unique_ptr<OpenedSource>> OpenSource(const SourceOptions& wanted,
   recovery_point::RecoveryPoint& point = opened->point;
   const recovery_point::Location& found = point.location;
   WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, point.FindRevision(env));
+  const mvcc::KeySpace* in_file = point.snapshot ? &point.snapshot->keys() : nullptr;
+  // The base was verified when it was opened.
+  const auto verify = [&point] {
+    return point.snapshot ? point.snapshot->CheckDigest() : Status();
+  };
   RestoreSource& source = opened->source.emplace(
-      RestoreSource{.keys = point.snapshot->keys(),
+      RestoreSource{.keys = found.base ? *found.base->keys : point.snapshot->keys(),
+                    .changes = found.base ? in_file : nullptr,
                     .revision = revision,
                     .name = found.name,
                     .file = request.source,
                     .cluster_id = found.manifest ? found.manifest->cluster_id : 0,
                     .lineage = found.lineage,
                     .newer_values = &found.newer_values,
-                    .verify = [&point] { return point.snapshot->CheckDigest(); }});
+                    .verify = verify});
   if (const std::optional<history::DeletedKeys>& deleted = opened->state.deleted) {
     source.incident = deleted->incident.id;
     source.incident_keys = &deleted->keys;
@@ -109,8 +116,8 @@ Result<std::unique_ptr<OpenedSource>> OpenSource(const SourceOptions& wanted,
     options.selection.tenant = deleted->incident.tenant;
     return opened;
   }
-  const std::int64_t last =
-      found.assembled || !found.manifest ? revision : found.manifest->revision.value_or(0);
+  std::int64_t last = found.manifest ? found.manifest->revision.value_or(0) : revision;
+  if (found.base) last = found.revision;
   source.find_finished =
       MakeFinishedLookup(request, std::min(revision, last), options.encryption, env);
   return opened;

@@ -114,6 +114,7 @@ warden_test(keys_test
   SOURCES keys/comparison_test.cc keys/conflicts_test.cc
           keys/forecast_test.cc keys/guards_test.cc keys/objects_test.cc
           keys/receipt_test.cc keys/restore_test.cc keys/restorer_test.cc keys/room_test.cc
+          keys/source_test.cc
           kubernetes/decode_test.cc kubernetes/encryption_test.cc kubernetes/selector_test.cc
   DEPENDS warden_keys warden_test_databases)
 
