@@ -51,6 +51,7 @@ BENCHMARKS = {
     "age-clusters": ("age_scale:measure_clusters",),
     "history": ("history:run", "age_history"),
     "recover": ("recover:run",),
+    "time-to-recover": ("time_to_recover:run",),
     "full-size": ("full_size:run", "load"),
 }
 GROUPS = {
@@ -93,7 +94,8 @@ def parse_options(arguments: list[str]) -> argparse.Namespace:
     add("--check", action="store_true", help="exit with 1 if a threshold is exceeded")
     add("--binary", type=Path, metavar="FILE", help="measure FILE instead of building the release")
     add("--build-dir", type=Path, metavar="DIR", help="build nothing; use the programs in DIR")
-    add("--sizes", default="", metavar="MB,...", help="for full-size; default: 800,8000")
+    sizes = "for full-size (default: 800,8000) and time-to-recover (default: 471)"
+    add("--sizes", default="", metavar="MB,...", help=sizes)
     options = parser.parse_intermixed_args(arguments)
     if options.sizes and not all(x.isdecimal() and int(x) >= 50 for x in options.sizes.split(",")):
         parser.error("--sizes takes megabytes from 50 up, such as 800,8000")

@@ -1,4 +1,4 @@
-"""The comparisons on the performance page, sized to fit into 20 minutes on two slow CPUs."""
+"""The comparisons on the performance page, sized to fit into 25 minutes on two slow CPUs."""
 
 import os
 import platform
@@ -15,6 +15,7 @@ import backup_restore
 import fleet
 import puts
 import scrape
+import time_to_recover
 from harness.support import BINARY, cluster_section
 from laboratory import PER_CLUSTER, Laboratory
 from measure import CLUSTERS_ONLY, Row, Times, interleave, milliseconds, ratio
@@ -65,6 +66,8 @@ def measure_all(lab: Laboratory) -> Iterator[Outcome]:
         yield measure_save(own, subject)
         yield measure_puts(own, subject)
         yield measure_restore(own, subject)
+    with lab.part("recovery") as own:
+        yield from measure_recovery(own)
     with lab.part("archive") as own:
         yield measure_archive(own)
     with lab.part("idle") as own:
@@ -128,6 +131,12 @@ def measure_restore(lab: Laboratory, subject: Subject) -> Outcome:
     if not theirs:
         return judge(result, None, RESTORE_MAX)
     return compare(result, ours, theirs[0], RESTORE_MAX)
+
+
+def measure_recovery(lab: Laboratory) -> Iterator[Outcome]:
+    for each in time_to_recover.compare(lab):
+        result = Result(each.name, each.workload, duration(each.ours), each.baseline)
+        yield compare(result, each.ours, each.theirs, each.threshold)
 
 
 def measure_archive(lab: Laboratory) -> Outcome:
