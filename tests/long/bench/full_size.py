@@ -39,6 +39,8 @@ STEPS = [
     ("drills that cannot fit", Job.refuse_drills, False),
     ("drill with enough memory", Job.drill, True),
     ("reload etcd's page cache", Job.reload_page_cache, False),
+    ("etcdctl snapshot save", Job.save_with_etcdctl, False),
+    ("reload etcd's page cache again", Job.reload_page_cache, False),
     ("alert backup", Job.take_alert_backup, True),
     ("compression, upload and archive check", Job.compress_and_upload, True),
     ("namespace restore", Job.restore_namespace, True),

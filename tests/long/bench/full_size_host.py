@@ -77,6 +77,11 @@ class Cgroup:
         return int((self._usage / "cpuacct.usage").read_text()) / 1e9
 
 
+def disk_bytes_read(pid: int) -> int:
+    """The bytes that the process has read, without those from the page cache."""
+    return _field(Path(f"/proc/{pid}/io"), "read_bytes:")
+
+
 def mount_volume(stack: ExitStack, path: Path, size: int) -> Path:
     """Mounts a sparse ext4 volume, which returns the space of deleted files to the host."""
     image = path.with_suffix(".img")

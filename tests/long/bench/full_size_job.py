@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from full_size_host import Cgroup, mount_volume, run_on_terminal
+from full_size_host import Cgroup, disk_bytes_read, mount_volume, run_on_terminal
 from full_size_site import ETCD, LEASES, MB, NAMESPACE, SAMPLE, Buckets, Client, Database
 from harness.support import BINARY
 from laboratory import Laboratory
@@ -197,10 +197,30 @@ class Job:
             while file.read(MB):
                 self._check_limits()
 
-    def take_alert_backup(self) -> None:
-        before = len(self._manifests())
+    def save_with_etcdctl(self) -> str:
+        """The baseline of the alert backup, with the same etcd, volume and memory limit."""
+        member, file = self.database.member, self.volume / "etcdctl.db"
+        launcher = Cgroup(self.lab, "etcdctl", MEMORY_LIMIT).launcher
+        save = [ETCD.directory / "etcdctl", "snapshot", "save", f"--endpoints={member.client_url}"]
+        read, began = disk_bytes_read(member.pid), time.monotonic()
+        done = run_on_terminal([*launcher, *save, file], self._check_limits)
+        seconds = time.monotonic() - began
+        expect(done.code == 0, f"etcdctl exited with {done.code}: {done.text[-200:]}")
+        remark = self._describe_transfer(file.stat().st_size, seconds, read)
+        file.unlink()
+        return remark
+
+    def _describe_transfer(self, size: int, seconds: float, read_before: int) -> str:
+        read = disk_bytes_read(self.database.member.pid) - read_before
+        speed = f"received in {seconds:.0f} s at {size / seconds / MB:.0f} MB/s"
+        return f"{speed}, while etcd read {read // MB} MB from its disk"
+
+    def take_alert_backup(self) -> str:
+        before, read = len(self._manifests()), disk_bytes_read(self.database.member.pid)
         self.notify("EtcdWritesStalled", severity="critical", backup="true", etcd_cluster="local")
         self._wait(lambda: len(self._manifests()) > before)
+        manifest = self._manifests()[-1]
+        return self._describe_transfer(manifest["size_bytes"], manifest["duration_seconds"], read)
 
     def compress_and_upload(self) -> str:
         self._wait_for_housekeeping()
