@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -27,6 +28,8 @@ struct Difference {
   std::int64_t living_since = 0;     // the create_revision in the cluster
   bool is_object = false;            // of Kubernetes
   bool is_dying = false;             // the living object is being deleted, and the old one is not
+  // Only a small selection is kept in memory; otherwise null.
+  std::shared_ptr<const mvcc::OwnedRecord> record = {};
 
   bool is_missing() const { return mod_revision == 0; }
   // Whether the write ends the deletion of a namespace or of a definition.
@@ -81,6 +84,11 @@ Result<Comparison> Compare(const Past& past, const Selection& selection, bool wi
 Status ForEachObject(const Past& past, const std::vector<Difference>& differences,
                      const std::stop_token& stop,
                      const std::function<void(const mvcc::Record&, const Difference*)>& visitor);
+
+// Visits only the differences that are objects. Reads the snapshot only if they are not in memory.
+Status ForEachChangedObject(
+    const Past& past, const std::vector<Difference>& differences, const std::stop_token& stop,
+    const std::function<void(const mvcc::Record&, const Difference*)>& visitor);
 
 // The key as the cluster has it now; nullopt: there is no such key.
 Result<std::optional<etcd::KeyEntry>> ReadKey(etcd::Edits& edits, const std::string& key,

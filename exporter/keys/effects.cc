@@ -52,13 +52,13 @@ Result<std::map<std::string, std::string>> DescribeEffects(
   std::map<std::string, std::string> effects;
   LivingObjects living(context);
   const auto describe = [&](const mvcc::Record& record, const Difference* own) {
-    const auto now = own == nullptr || own->is_missing() ? std::nullopt : living.Read(own->key);
+    const auto now = own->is_missing() ? std::nullopt : living.Read(own->key);
     if (!now) return;
     std::string buffer;
     effects[own->key] =
         DescribeEffect(*own, context.encryption.Open(record.key, record.value, buffer), *now);
   };
-  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, context.env.stop, describe));
+  WARDEN_RETURN_IF_ERROR(ForEachChangedObject(past, differences, context.env.stop, describe));
   WARDEN_RETURN_IF_ERROR(living.status());
   return effects;
 }

@@ -1,5 +1,6 @@
 #include "exporter/keys/finished.h"
 
+#include <algorithm>
 #include <map>
 
 #include "exporter/base/text.h"
@@ -23,6 +24,10 @@ struct Release {
 // the cluster has a record of it that the snapshot lacks.
 Status CheckReleases(const Past& past, const std::vector<Difference>& differences,
                      const CompareContext& context, FinishedWorkCheck& work) {
+  const auto is_release = [](std::string_view key) {
+    return key.find("/sh.helm.release.v1.") != std::string_view::npos;
+  };
+  if (std::ranges::none_of(differences, is_release, &Difference::key)) return {};
   const auto uid_of = [&](std::string_view key, std::string_view value) {
     std::string buffer;
     const auto object = kubernetes::ParseObject(context.encryption.Open(key, value, buffer));
@@ -30,7 +35,7 @@ Status CheckReleases(const Past& past, const std::vector<Difference>& difference
   };
   std::map<std::string, Release> releases;  // by the prefix of their keys
   const auto note = [&](const mvcc::Record& record, const Difference* own) {
-    if (record.key.find("/sh.helm.release.v1.") == std::string_view::npos) return;
+    if (!is_release(record.key)) return;
     Release& release = releases[std::string(record.key.substr(0, record.key.rfind(".v") + 2))];
     release.created.emplace(record.key, record.create_revision);
     release.uids.insert(uid_of(record.key, record.value));
@@ -99,7 +104,7 @@ Result<FinishedWorkCheck> CheckFinishedWork(const Past& past,
   std::set<std::string> finished;                // the subset that has finished since
   std::multimap<std::string, std::string> pods;  // the keys in `running`, by their owner's key
   const auto note = [&](const mvcc::Record& record, const Difference* own) {
-    const auto key = own == nullptr ? std::nullopt : kubernetes::ParseKey(record.key);
+    const auto key = kubernetes::ParseKey(record.key);
     if (!key || !(key->Is("pods") || key->Is("jobs"))) return;
     if (own->is_dying && key->Is("pods")) {
       return work.skipped.push_back(
@@ -120,7 +125,7 @@ Result<FinishedWorkCheck> CheckFinishedWork(const Past& past,
       pods.emplace(owner.KeysFor(*key).front(), own->key);
     }
   };
-  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, context.env.stop, note));
+  WARDEN_RETURN_IF_ERROR(ForEachChangedObject(past, differences, context.env.stop, note));
   WARDEN_RETURN_IF_ERROR(living.status());
   WARDEN_RETURN_IF_ERROR(CheckReleases(past, differences, context, work));
   // For deleted objects, only the archive knows how they ended.

@@ -53,7 +53,7 @@ Result<std::vector<UnrestoredKey>> FindReplaced(const Past& past,
   std::vector<UnrestoredKey> losses;
   LivingObjects living(context);
   const auto check = [&](const mvcc::Record& record, const Difference* own) {
-    const auto key = own == nullptr ? std::nullopt : ParseLastingKey(record.key);
+    const auto key = ParseLastingKey(record.key);
     const std::optional<std::string> now = key ? living.Read(own->key) : std::nullopt;
     if (!now) return;
     std::string buffer;
@@ -73,7 +73,7 @@ Result<std::vector<UnrestoredKey>> FindReplaced(const Past& past,
         losses.emplace_back(JudgeReplacement(own->key, *key, value, *now, living));
     loss.is_failure = key->is_claim() || (loss.is_failure && after_deletion);
   };
-  WARDEN_RETURN_IF_ERROR(ForEachObject(past, recreated, context.env.stop, check));
+  WARDEN_RETURN_IF_ERROR(ForEachChangedObject(past, recreated, context.env.stop, check));
   WARDEN_RETURN_IF_ERROR(living.status());
   return losses;
 }

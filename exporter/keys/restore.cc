@@ -154,6 +154,13 @@ using Visitor = std::function<Status(const Difference& difference, std::string_v
 // In the order of the snapshot, which is that of `wanted`.
 Status ForEachValue(const Past& past, const Wanted& wanted, const std::stop_token& stop,
                     const Visitor& visitor) {
+  if (std::ranges::all_of(wanted, [](const Difference* each) { return each->record != nullptr; })) {
+    for (const Difference* each : wanted) {
+      if (stop.stop_requested()) return {Code::kCancelled, "cancelled"};
+      WARDEN_RETURN_IF_ERROR(visitor(*each, each->record->View().value));
+    }
+    return {};
+  }
   auto next = wanted.begin();
   return past.ForEach(
       [&](const mvcc::Entry& entry) {

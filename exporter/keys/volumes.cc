@@ -317,7 +317,7 @@ Result<std::vector<ObjectWrite>> ListGuardedWrites(const Past& past,
   std::vector<ObjectWrite> writes;
   LivingObjects living(context);
   const auto add = [&](const mvcc::Record& record, const Difference* own) {
-    const auto key = own == nullptr ? std::nullopt : kubernetes::ParseKey(record.key);
+    const auto key = kubernetes::ParseKey(record.key);
     if (!key) return;
     if (own->is_missing() && !key->is_claim() && !kubernetes::HasExclusiveResources(*key)) return;
     std::string buffer;
@@ -327,7 +327,7 @@ Result<std::vector<ObjectWrite>> ListGuardedWrites(const Past& past,
     write.is_other = write.now && IsOtherObject(*own, write.old, *write.now);
     writes.push_back(std::move(write));
   };
-  WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, context.env.stop, add));
+  WARDEN_RETURN_IF_ERROR(ForEachChangedObject(past, differences, context.env.stop, add));
   WARDEN_RETURN_IF_ERROR(living.status());
   return writes;
 }

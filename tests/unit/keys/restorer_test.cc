@@ -16,7 +16,7 @@ class RestorerTest : public KeysTest {
 
   Status PrepareAndExecute() {
     const RestoreSource source{.keys = *key_space_,
-                               .revision = 5,
+                               .revision = revision_,
                                .name = "a.db",
                                .file = "a.db",
                                .cluster_id = source_id_,
@@ -42,6 +42,7 @@ class RestorerTest : public KeysTest {
                           .lock_prefix = "/locks",
                           .receipt = directory_ / "receipt.json"};
   std::uint64_t source_id_ = testing::FakeEdits::kClusterId;
+  std::int64_t revision_ = 5;
   Status digest_;
   Names remarks_;
 };
@@ -86,6 +87,20 @@ TEST_F(RestorerTest, WritesNothingIfANameMatchesNothingOrIsAmbiguous) {
   options_.selection = {.keys = {"secrets", "jobs"}};
   ExpectRefusal(Code::kInvalidArgument, {"secrets/jobs"});
   EXPECT_TRUE(edits_.entries.empty());
+}
+
+TEST_F(RestorerTest, KeepsOnlyASmallSelectionInMemory) {
+  std::vector<OldKey> old;
+  for (char name = 'a'; name <= 't'; ++name) {
+    old.push_back({std::string("/") + name, std::string(1'000'000, name)});
+  }
+  SetSnapshot(old);
+  EXPECT_EQ(CompareWith({.keys = {"/t"}}).differences.at(0).record->View().value, old.back().value);
+  EXPECT_EQ(CompareWith({.prefixes = {"/"}}).differences.at(0).record, nullptr);
+  revision_ = 21;
+  const Status restored = PrepareAndExecute();
+  ASSERT_TRUE(restored.ok()) << restored.message();
+  for (const OldKey& each : old) EXPECT_TRUE(edits_.ValueOf(each.key) == each.value) << each.key;
 }
 
 TEST_F(RestorerTest, WritesNothingFromADamagedFile) {
