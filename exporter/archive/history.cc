@@ -23,12 +23,12 @@ Status ToEntry(std::int64_t revision, const ArchivedRecord& record, std::string&
 }  // namespace
 
 Result<Position> PositionOf(const mvcc::KeySpace& snapshot, std::uint64_t cluster_id,
-                            const std::stop_token& stop) {
+                            const std::stop_token& stop, std::int64_t expected) {
   const std::int64_t compacted = snapshot.contents().compaction().revision;
   Position position{.cluster_id = cluster_id, .revision = std::max<std::int64_t>(compacted, 1)};
   std::vector<etcd::KeyEvent> events;
   WARDEN_RETURN_IF_ERROR(snapshot.ForEachFrom(
-      position.revision,
+      std::max(position.revision, expected),
       [&](const mvcc::Entry& entry) {
         const std::int64_t revision = entry.record.revision.main;
         if (revision != position.revision) events.clear();
@@ -40,6 +40,7 @@ Result<Position> PositionOf(const mvcc::KeySpace& snapshot, std::uint64_t cluste
         return true;
       },
       stop));
+  if (events.empty() && expected > position.revision) return PositionOf(snapshot, cluster_id, stop);
   // A compaction may have removed a part of that revision.
   if (position.revision > compacted && !events.empty()) {
     position.link = LinkTo(EncodeRevision(position.revision, events));

@@ -23,9 +23,10 @@ struct Position {
   std::string link = {};  // of its content; empty: unknown
 };
 
-// The newest revision of a snapshot.
+// The newest revision of a snapshot. `expected` only saves reading the records before it; a wrong
+// value does not change the result.
 Result<Position> PositionOf(const mvcc::KeySpace& snapshot, std::uint64_t cluster_id,
-                            const std::stop_token& stop);
+                            const std::stop_token& stop, std::int64_t expected = 0);
 
 struct Reading {
   bool has_more = false;  // the visitor ended it; otherwise the archive has no later revision
@@ -69,8 +70,8 @@ class History {
  private:
   struct Usable {
     const SegmentFile* file = nullptr;
-    std::int64_t first = 0;  // the first revision that may be replayed
-    std::int64_t last = 0;   // lower than that of the file if the rest is in quarantine
+    std::int64_t first = 0;    // the first revision that may be replayed
+    std::int64_t last = 0;     // lower than that of the file if the rest is in quarantine
     std::int64_t highest = 0;  // `last` of this and of all earlier segments
   };
   // The destination can still have the parts of a merged segment that is damaged.

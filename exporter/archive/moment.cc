@@ -173,7 +173,8 @@ Result<FoundMoment> Replay(const ArchiveReader& archive, Base base, std::int64_t
   FoundMoment found{.base = std::move(base)};
   const backup::Manifest& manifest = found.base.manifest;
   const mvcc::KeySpace& keys = *found.base.snapshot->keys;
-  WARDEN_ASSIGN_OR_RETURN(found.position, PositionOf(keys, manifest.cluster_id, stop));
+  WARDEN_ASSIGN_OR_RETURN(
+      found.position, PositionOf(keys, manifest.cluster_id, stop, manifest.revision.value_or(0)));
   found.revision = found.position.revision;
   found.time = manifest.data_time();
   if (revision <= found.revision) return found;

@@ -32,6 +32,18 @@ class MomentTest : public ArchiveTest {
   }
 };
 
+TEST_F(MomentTest, ThePositionOfABaseDoesNotDependOnTheExpectedRevision) {
+  const backup::Manifest base = AddBackupAt(1, 300);
+  const auto opened = OpenSnapshotFile(files_, backup::kDirectory / base.file);
+  const auto whole = PositionOf(*opened->keys, kClusterId, {});
+  ASSERT_FALSE(whole->link.empty());
+  for (const std::int64_t error : {-50, 0, 1}) {
+    const auto found = PositionOf(*opened->keys, kClusterId, {}, *base.revision + error);
+    EXPECT_EQ(found->revision, *base.revision);
+    EXPECT_EQ(found->link, whole->link);
+  }
+}
+
 TEST_F(MomentTest, IsWhatTheClusterHadAtEachRevision) {
   for (std::uint32_t seed = 0; seed < 5; ++seed) {
     SCOPED_TRACE(seed);
