@@ -103,7 +103,7 @@ TEST(Keeping, AnAssembledBackupProvesNothing) {
   const Chain chain{.id = backup::IdOfBackup(0), .cluster_id = 1, .after = 1'000};
   const Manifest taken = BackupAt(0);
   Manifest assembled = BackupAt(1);
-  assembled.attestation.reason = "it was assembled from a backup and the archive";
+  assembled.backup_origin = backup::BackupOrigin::kAssembled;
   const std::vector<Manifest> backups{assembled, taken};
   const auto on_chain = BackupsOn(chain, 2'000, backups, {});
   ASSERT_EQ(on_chain.size(), 1U);
