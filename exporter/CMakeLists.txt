@@ -204,7 +204,7 @@ warden_module(offsite
           copy.cc copy_retention.cc description.cc destination.cc digests.cc fetch.cc
           gunzip.cc inspect.cc ledger.cc manifests.cc mounted.cc offload.cc pack.cc recall.cc
           preflight.cc rclone.cc rclone_batch.cc rclone_errors.cc rebuild.cc render.cc share.cc store.cc trust.cc
-          unpacked.cc rclone_process.cc round_trip.cc storage_variables.cc url.cc zstd.cc
+          unpacked.cc rclone_process.cc round_trip.cc stall_guard.cc storage_variables.cc url.cc zstd.cc
           file_versions.cc files_collection.cc
           host_exchange.cc hosts.cc sharing.cc azure_variables.cc copy_deletion.cc old_history.cc
   LIBRARIES PkgConfig::ZSTD ZLIB::ZLIB)

@@ -40,8 +40,13 @@ Result<std::unique_ptr<TemporaryDirectory>> TemporaryDirectory::Create(Files& fi
   const Files::Path path = parent / (std::string(kTemporaryDirectoryPrefix) + FormatId(name));
   WARDEN_RETURN_IF_ERROR(files.MakeDirectories(path));
   // The lock gets its name when it is held, so no other process takes the directory for left over.
-  WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<FileLock> lock, files.Lock(path / ".new"));
-  auto directory = std::make_unique<TemporaryDirectory>(files, path, std::move(lock));
+  Result<std::unique_ptr<FileLock>> lock = files.Lock(path / ".new");
+  if (!lock.ok()) {
+    // Without its lock file, no later run would recognize the directory as left over.
+    files.RemoveTree(path).IgnoreError("the first failure is reported");
+    return lock.error();
+  }
+  auto directory = std::make_unique<TemporaryDirectory>(files, path, *std::move(lock));
   WARDEN_RETURN_IF_ERROR(files.Rename(path / ".new", path / kInUseName));
   return directory;
 }

@@ -13,6 +13,7 @@
 #include "exporter/backup/local_forms.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/backup/summary_cache.h"
+#include "exporter/base/temporary_directory.h"
 #include "exporter/base/temporary_file.h"
 #include "exporter/base/text.h"
 #include "exporter/disk/reservation.h"
@@ -242,7 +243,7 @@ Status Replace(const CopySource& source, const backup::Manifest& manifest,
 // the manifest that the backup has then.
 Result<backup::Manifest> PublishFetched(const CopySource& source, backup::Manifest manifest,
                                         const DigestKeys& keys, const Files::Path& unpacked,
-                                        const CopyContext& context) {
+                                        bool is_repair, const CopyContext& context) {
   Files& files = context.env.files;
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> turn,
                           backup::LockChanges(files, source.directory));
@@ -256,6 +257,8 @@ Result<backup::Manifest> PublishFetched(const CopySource& source, backup::Manife
       manifest = InsteadOfForged(*here, std::move(manifest));
     } else if (backup::IsOffloaded(files, source.directory, manifest.id)) {
       manifest = WithRecallHold(*here, now);
+    } else if (!is_repair && HasSnapshot(source, manifest, files).IgnoreError("replaced") == true) {
+      return *here;  // a concurrent download has finished first
     } else {
       manifest = AsRepaired(*here, manifest.fetched_from, now);
     }
@@ -314,9 +317,7 @@ Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string
                                      const Deadline& deadline) {
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(source.manifest_key_file));
   WARDEN_RETURN_IF_ERROR(context.env.files.MakeDirectories(source.directory));
-  DestinationStore store(context.env.files, source.directory, destination.name);
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock,
-                          store.Lock().WithContext("destination " + destination.name));
+  const DestinationStore store(context.env.files, source.directory, destination.name);
   WARDEN_ASSIGN_OR_RETURN(const auto found, IfPresent(store.Find(id)));
   if (!found) {
     return Status(
@@ -330,10 +331,18 @@ Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string
   WARDEN_RETURN_IF_ERROR(CheckOrigin(copy, proof, destination, options.unproven));
   WARDEN_RETURN_IF_ERROR(CheckIsNeeded(source, copy, keys, context.env.files, deadline));
   WARDEN_RETURN_IF_ERROR(CheckCluster(source, copy, context.env.files));
-  WARDEN_ASSIGN_OR_RETURN(const Files::Path spool,
-                          ClearSpool(source, destination, context.env.files));
-  const TemporaryFile unpacked(context.env.files, spool / copy.file);
-  WARDEN_RETURN_IF_ERROR(Download(copy, destination, options, unpacked.path(), context, deadline)
+  if (copy.stored->encryption != "none" && options.identity_file.empty()) {
+    return Status(Code::kInvalidArgument,
+                  fmt::format("the copy of backup {} at {} is encrypted", id, destination.name),
+                  "add --identity recovery.key, or another identity file that decrypts it");
+  }
+  WARDEN_ASSIGN_OR_RETURN(const bool is_repair, HasSnapshot(source, copy, context.env.files));
+  // Uploads clear the destination's own spool, so a download has a private directory.
+  WARDEN_ASSIGN_OR_RETURN(
+      const auto spool,
+      TemporaryDirectory::Create(context.env.files, source.directory / backup::kSpoolName));
+  const Files::Path unpacked = spool->path() / copy.file;
+  WARDEN_RETURN_IF_ERROR(Download(copy, destination, options, unpacked, context, deadline)
                              .WithContext("fetch backup " + id + " from " + destination.name));
   Destination there(source, destination, context.env.files);
   WARDEN_RETURN_IF_ERROR(there.Look(deadline));
@@ -343,7 +352,7 @@ Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string
   backup::Manifest manifest = AsFetched(copy, destination.name, context.env.clock.Now());
   // A digest of ours would prove what nothing has proven.
   backup::Sign(manifest, proof == backup::ManifestProof::kProven ? keys : DigestKeys());
-  return PublishFetched(source, std::move(manifest), keys, unpacked.path(), context);
+  return PublishFetched(source, std::move(manifest), keys, unpacked, is_repair, context);
 }
 
 }  // namespace warden::offsite

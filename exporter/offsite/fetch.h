@@ -39,13 +39,15 @@ Status DownloadCopy(Files& files, const backup::Manifest& copy,
                     const Files::Path& to, const Deadline& deadline, const Sink& observe = {});
 
 // Downloads the copy, opens it, verifies it to level 2 against its manifest, and makes it a backup
-// of the catalogue again. Errors:
+// of the catalogue again. Takes no upload lock. The manifest of an offloaded backup authenticates
+// its copy, and stays. Errors:
+//   kInvalidArgument     the copy is encrypted, and `options` has no identity
 //   kAlreadyExists       the backup is there and intact; a damaged backup is repaired
 //   kNotFound            the destination is not known to have the copy
 //   kDataLoss            the copy is not what its manifest says
 //   kFailedPrecondition  nothing proves that the copy is ours (trust.h); the catalogue has another
 //                        snapshot with this id, or the same file in quarantine; the copy is of
-//                        another cluster; another process uses the destination
+//                        another cluster
 Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string& id,
                                      const config::DestinationConfig& destination,
                                      const FetchOptions& options, const CopyContext& context,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <span>
 #include <system_error>
 #include <utility>
@@ -17,6 +18,7 @@
 #include "exporter/offsite/rclone_override.h"
 #include "exporter/offsite/rclone_process.h"
 #include "exporter/offsite/share.h"
+#include "exporter/offsite/stall_guard.h"
 
 namespace warden::offsite {
 namespace {
@@ -229,13 +231,19 @@ Status Rclone::Fetch(const std::string& path, const std::filesystem::path& to,
 }
 
 Status Rclone::Cat(const std::string& path, const Deadline& deadline, const Sink& sink) const {
-  bool empty = true;
-  WARDEN_ASSIGN_OR_RETURN(const Ended ended, Call({"cat", path}, deadline, [&](auto bytes) {
-                            empty = false;
-                            return sink(bytes);
-                          }));
-  WARDEN_RETURN_IF_ERROR(StatusOf(ended));
-  if (!empty) return {};
+  // A slow sink is not the destination's fault, so the guard sees progress while it runs.
+  std::atomic<bool> is_in_sink = false;
+  std::atomic<std::uint64_t> activity = 0;
+  const StallGuard guard(deadline, [&] { return is_in_sink ? ++activity : activity.load(); });
+  const Result<Ended> ended = Call({"cat", path}, guard.deadline(), [&](auto bytes) {
+    ++activity;
+    is_in_sink = true;
+    Status taken = sink(bytes);
+    is_in_sink = false;
+    return taken;
+  });
+  WARDEN_RETURN_IF_ERROR(ended.ok() ? StatusOf(*ended) : guard.Explain(ended.error()));
+  if (activity > 0) return {};
   // In an object store what does not exist is an empty directory, and to read that succeeds.
   WARDEN_ASSIGN_OR_RETURN(const std::optional<RemoteFile> found, Look(path, false, deadline));
   if (!found) return {Code::kNotFound, "the file is missing"};

@@ -1,10 +1,12 @@
 // The part of Rclone that handles many files with one call.
+#include <system_error>
 #include <utility>
 
 #include "exporter/base/files.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/rclone.h"
 #include "exporter/offsite/share.h"
+#include "exporter/offsite/stall_guard.h"
 
 namespace warden::offsite {
 namespace {
@@ -22,6 +24,18 @@ Status PlaceAndCompare(const Files::Path& from, const Files::Path& to) {
   WARDEN_ASSIGN_OR_RETURN(const std::string copied, files.ReadAll(to, kPlacedBytesMax));
   if (copied == bytes) return {};
   return {Code::kDataLoss, to.string() + " differs from the uploaded file"};
+}
+
+// rclone reports nothing until it exits. It also preallocates files, so their sizes are not enough.
+std::uint64_t SumOfWriteTimes(const Files::Path& directory) {
+  std::uint64_t sum = 0;
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator each(directory, error), end;
+       !error && each != end; each.increment(error)) {
+    std::error_code renamed;
+    sum += static_cast<std::uint64_t>(each->last_write_time(renamed).time_since_epoch().count());
+  }
+  return sum;
 }
 
 }  // namespace
@@ -47,7 +61,8 @@ Status Rclone::DownloadAll(const std::vector<RemoteFile>& files,
         "--no-traverse",
         "--transfers=8",
         "--max-transfer=" + std::to_string(bytes_max * names.size()) + "B"};
-    WARDEN_RETURN_IF_ERROR(CallWith(names, std::move(arguments), deadline)
+    const StallGuard guard(deadline, [&] { return SumOfWriteTimes(directory); });
+    WARDEN_RETURN_IF_ERROR(guard.Explain(CallWith(names, std::move(arguments), guard.deadline()))
                                .WithContext("download " + Count(names.size(), "file")));
     if (progress) progress(done, total);
   }

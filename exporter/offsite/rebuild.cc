@@ -273,8 +273,7 @@ Status RecordFound(const CopySource& source, const FoundCopy& copy,
                    const CopyContext& context) {
   const std::string& id = copy.manifest.id;
   DestinationStore store(context.env.files, source.directory, destination.name);
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock,
-                          store.Lock().WithContext(NameOf(id, destination)));
+  // No lock is needed to add a record: it is written atomically, and claims nothing.
   WARDEN_ASSIGN_OR_RETURN(const KnownCopies known,
                           KnownCopies::Read(source, destination, context.env.files));
   WARDEN_RETURN_IF_ERROR(known.Check(copy, unproven).WithContext(NameOf(id, destination)));
@@ -287,8 +286,10 @@ Result<Rebuilt> RebuildStore(const CopySource& source, const config::Destination
                              const RebuildOptions& options, const CopyContext& context,
                              const Deadline& deadline) {
   DestinationStore store(context.env.files, source.directory, destination.name);
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock,
-                          store.Lock().WithContext("destination " + destination.name));
+  const Result<std::unique_ptr<FileLock>> lock = store.Lock();
+  const bool only_adds = lock.status().code() == Code::kFailedPrecondition &&
+                         !options.hands_to_retention && !options.updates_ledger;
+  if (!lock.ok() && !only_adds) return lock.error().WithContext("destination " + destination.name);
   WARDEN_ASSIGN_OR_RETURN(const KnownCopies known,
                           KnownCopies::Read(source, destination, context.env.files));
   const Rclone rclone = MakeRclone(destination);
@@ -336,6 +337,8 @@ Result<Rebuilt> RebuildStore(const CopySource& source, const config::Destination
     }
   }
   if (!has_read && !unread.ok()) return unread;
+  rebuilt.found = found.size();
+  if (only_adds) return rebuilt;
   for (const backup::Brief& record : known.records()) {
     const bool is_unread = rebuilt.is_partial && sizes.contains(backup::ManifestName(record.id)) &&
                            !std::ranges::binary_search(ids, record.id, std::greater());
@@ -343,7 +346,6 @@ Result<Rebuilt> RebuildStore(const CopySource& source, const config::Destination
     WARDEN_RETURN_IF_ERROR(store.Forget(record.id));
     rebuilt.forgotten.push_back(record.id);
   }
-  rebuilt.found = found.size();
   if (options.hands_to_retention) {
     WARDEN_ASSIGN_OR_RETURN(Claims claims, store.ReadClaims());
     std::erase_if(claims.expected, [&](const std::string& id) { return !found.contains(id); });

@@ -91,6 +91,7 @@ struct RebuildOptions {
 // kept while the copy exists; a copy that differs from its record, or whose manifest cannot be
 // read, becomes a complaint. Copies that CheckOrigin (trust.h) refuses are not recorded. Changes
 // nothing if no manifest can be read, or if none of the recorded copies is there (kUnavailable).
+// A caller that only reads does not fail during an upload; it then only adds records.
 Result<Rebuilt> RebuildStore(const CopySource& source, const config::DestinationConfig& destination,
                              const RebuildOptions& options, const CopyContext& context,
                              const Deadline& deadline);

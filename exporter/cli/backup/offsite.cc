@@ -173,10 +173,10 @@ int RunBackupFetch(Console& console, const BackupOffsiteFlags& flags) {
                          "fetch " + id + " from " + (*destination)->name, {{"id", id}});
     return kSuccess;
   }
-  const auto fetched =
-      offsite::FetchBackup(offsite->source, id, **destination,
-                           {.identity_file = flags.identity.file(), .unproven = flags.Belief()},
-                           command.ForCopies(), offsite->deadline);
+  offsite::FetchOptions options = flags.identity.ForFetch(flags.unproven);
+  options.progress = &command.env().progress;
+  const auto fetched = offsite::FetchBackup(offsite->source, id, **destination, options,
+                                            command.ForCopies(), offsite->deadline);
   if (!fetched.ok()) return Fail(console, kFailed, fetched.error());
   const std::string file = (offsite->source.directory / fetched->file).string();
   flags.dry_run.Report(console, flags.format.format(), file, "", {{"id", id}, {"file", file}});

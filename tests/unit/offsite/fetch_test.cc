@@ -3,12 +3,23 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
+
+#include "exporter/base/process.h"
+#include "exporter/offsite/stall_guard.h"
 #include "tests/unit/offsite/copies.h"
 
 namespace warden::offsite {
 namespace {
 
-class FetchTest : public CopiesTest {};
+class FetchTest : public CopiesTest {
+ protected:
+  // What a failed cleanup leaves in the spool would add operations, so that no `n` is the last.
+  void FailNthOperation(int n) {
+    std::filesystem::remove_all(source_.directory / backup::kSpoolName);
+    files_.FailNth(n);
+  }
+};
 
 TEST_F(FetchTest, BringsABackupBackAsItWas) {
   for (const bool compress : {true, false}) {
@@ -28,6 +39,39 @@ TEST_F(FetchTest, BringsABackupBackAsItWas) {
     EXPECT_EQ(Fetch(sent.id).status().code(), Code::kAlreadyExists);
     EXPECT_EQ(NamesIn(source_.directory / "spool" / destination_.name), Ids());
   }
+}
+
+TEST_F(FetchTest, WorksDuringAnUploadAndLeavesItsSpoolAlone) {
+  const backup::Manifest first = Send(1);
+  const backup::Manifest second = Send(2);
+  std::filesystem::remove_all(source_.directory / backup::kCopiesName);
+  const auto upload = TheStore().Lock();
+  dir_.Write("backups/spool/far/upload.zst", "packed");
+
+  const auto copy = AskForCopy(destination_, first.id, Patience());
+  ASSERT_TRUE(RecordFound(source_, *copy, destination_, Unproven::kRefuse, MakeContext()).ok());
+  EXPECT_TRUE(Fetch(first.id).ok());
+  ASSERT_TRUE(Rebuild({.updates_ledger = false, .hands_to_retention = false}).ok());
+  EXPECT_TRUE(Fetch(second.id).ok());
+  EXPECT_EQ(NamesIn(source_.directory / "spool/far"), Ids{"upload.zst"});
+  EXPECT_EQ(Rebuild().status().code(), Code::kFailedPrecondition);
+}
+
+TEST_F(FetchTest, OnlyADownloadWithoutProgressIsEnded) {
+  const auto run = [&](std::uint64_t step, const char* seconds) {
+    std::atomic<std::uint64_t> bytes = 0;
+    const StallGuard guard(
+        Patience(), [&] { return bytes += step; }, Milliseconds(120));
+    return guard.Explain(RunProgram({.argv = {"sleep", seconds}}, guard.deadline()).status());
+  };
+  EXPECT_EQ(run(0, "600").code(), Code::kUnavailable);
+  EXPECT_TRUE(run(1, "0.5").ok());
+
+  std::stop_source user;
+  const StallGuard guard({.at = Patience().at, .stop = user.get_token()}, [] { return 0; });
+  user.request_stop();
+  EXPECT_EQ(guard.Explain(RunProgram({.argv = {"sleep", "600"}}, guard.deadline()).status()).code(),
+            Code::kCancelled);
 }
 
 TEST_F(FetchTest, RefusesWhatIsNotKnownOrNotWhatItSays) {
@@ -51,7 +95,7 @@ TEST_F(FetchTest, LeavesNothingBehindWhateverFails) {
   const backup::Manifest sent = Send(1);
   for (int n = 1;; ++n) {
     const std::string when = "operation " + std::to_string(n);
-    files_.FailNth(n);
+    FailNthOperation(n);
     const auto fetched = Fetch(sent.id);
     const bool failed = files_.failed();
     files_.FailNever();
@@ -83,7 +127,7 @@ TEST_F(FetchTest, RepairsADamagedBackupAndKeepsItsPinWhateverFails) {
     const std::string when = "operation " + std::to_string(n);
     dir_.Write(std::filesystem::relative(path, dir_.path()).string(), damaged);
     ASSERT_TRUE(backup::ChangeManifest(posix_, source_.directory, sent.id, pin).ok());
-    files_.FailNth(n);
+    FailNthOperation(n);
     const auto fetched = Fetch(sent.id);
     const bool failed = files_.failed();
     files_.FailNever();

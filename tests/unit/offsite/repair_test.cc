@@ -75,6 +75,8 @@ TEST_F(RepairTest, NeverDeletesTheFileOfALostManifest) {
       const std::string when = "operation " + std::to_string(n);
       dir_.Write("backups/" + backup::ManifestName(backup.id), "{");
       if (is_missing) std::filesystem::remove(manifest);
+      // Leftovers of a failed cleanup would add operations, so that no `n` is the last.
+      std::filesystem::remove_all(source_.directory / backup::kSpoolName);
       files_.FailNth(n);
       const auto fetched = Fetch(backup.id);
       const bool failed = files_.failed();
