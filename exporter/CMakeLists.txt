@@ -202,7 +202,7 @@ warden_module(offsite
   SOURCES age.cc copier.cc
           background_check.cc backup_collection.cc metadata_collection.cc reconcile.cc round.cc succession.cc transfer.cc
           copy.cc copy_retention.cc description.cc destination.cc digests.cc fetch.cc
-          gunzip.cc inspect.cc ledger.cc manifests.cc mounted.cc offload.cc pack.cc recall.cc
+          gunzip.cc inspect.cc ledger.cc manifests.cc mounted.cc offload.cc pack.cc
           preflight.cc rclone.cc rclone_batch.cc rclone_errors.cc rebuild.cc render.cc share.cc store.cc trust.cc
           unpacked.cc rclone_process.cc round_trip.cc stall_guard.cc storage_variables.cc url.cc zstd.cc
           file_versions.cc files_collection.cc
@@ -235,7 +235,7 @@ warden_module(recovery_point
   USES archive backup base config etcd metrics mvcc offsite snapshot
   SOURCES archive_report.cc archived.cc leaders.cc locate_archived.cc lookup.cc other_clusters.cc
           recovery_point.cc snapshot_directory.cc snapshot_file.cc target.cc verify.cc
-          verify_destination.cc backup_deletion.cc remnants.cc)
+          verify_destination.cc catalog.cc copies.cc search.cc backup_deletion.cc remnants.cc)
 
 warden_module(restore
   LAYER procedures

@@ -6,6 +6,7 @@
 #include <limits>
 #include <optional>
 #include <stop_token>
+#include <string>
 #include <vector>
 
 #include "exporter/archive/bases.h"
@@ -46,6 +47,14 @@ inline constexpr std::int64_t kEndOfArchive = std::numeric_limits<std::int64_t>:
 Result<FoundMoment> Replay(const ArchiveReader& archive, Base base, std::int64_t revision,
                            const std::stop_token& stop);
 
+// A state that can be offered instead of a missing one.
+struct KnownState {
+  std::int64_t revision = 0;
+  WallTime time{};
+  std::string gap = {};   // why nothing can be restored before it
+  std::string copy = {};  // the ID of the backup, if only a destination has it
+};
+
 // Where states are looked for. All outlive the call.
 struct MomentSources {
   const ArchiveReader& archive;
@@ -56,6 +65,7 @@ struct MomentSources {
   std::stop_token stop = {};
   // Returns the complete manifest of an abridged backup, if it can be read.
   std::function<backup::Manifest(const backup::Manifest&)> complete = std::identity();
+  std::vector<KnownState> elsewhere = {};  // at other locations; only for the error message
 };
 
 // Whether a restore has abandoned the changes that the archive has after the backup.

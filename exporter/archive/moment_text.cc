@@ -12,29 +12,26 @@
 namespace warden::archive {
 namespace {
 
-struct KnownState {
-  std::int64_t revision = 0;
-  WallTime time{};
-  std::string gap = {};  // why nothing can be restored before it
-
-  std::string Describe() const {
-    return "revision " + std::to_string(revision) + " at " + FormatTime(time);
-  }
-};
+std::string DescribeKnown(const KnownState& state) {
+  return "revision " + std::to_string(state.revision) + " at " + FormatTime(state.time) +
+         (state.copy.empty() ? "" : " (off-site backup " + state.copy + ")");
+}
 
 Finding RiskOf(std::string subject, std::string text) {
   return {.severity = Severity::kWarning, .subject = std::move(subject), .found = std::move(text)};
 }
 
-std::vector<KnownState> ListStates(const Coverage& coverage,
-                                   const std::vector<backup::Manifest>& backups) {
+std::vector<KnownState> StatesOf(const Coverage& coverage,
+                                 const std::vector<backup::Manifest>& backups) {
   std::vector<KnownState> states;
   for (const Range& range : coverage.ranges) {
     states.push_back({range.first_revision, range.from, range.gap});
     states.push_back({range.last_revision, range.to});
   }
   for (const backup::Manifest& backup : backups) {
-    if (CanBeBase(backup)) states.push_back({*backup.revision, backup.created});
+    if (!IsOriginalBackup(backup)) continue;
+    const bool is_offsite = backup.stored || !CanBeBase(backup);
+    states.push_back({*backup.revision, backup.created, "", is_offsite ? backup.id : ""});
   }
   return states;
 }
@@ -62,13 +59,21 @@ EraEnd FindEraEnd(const ArchiveReader& archive, const Era& era) {
   return end;
 }
 
+std::vector<KnownState> ListStates(const ArchiveReader& archive,
+                                   const std::vector<backup::Manifest>& backups) {
+  return StatesOf(FindCoverage(archive, backups), backups);
+}
+
 Status ExplainMissingState(const MomentSources& sources, const Moment& moment,
                            const Status& cause) {
   const Code code = cause.code();
   const bool is_about_state = IsFaultOfFile(cause) || code == Code::kFailedPrecondition;
   if (!is_about_state || (!moment.time && !moment.revision)) return cause;
   const Coverage coverage = FindCoverage(sources.archive, sources.backups);
-  std::vector<KnownState> states = ListStates(coverage, sources.backups);
+  std::vector<KnownState> states = StatesOf(coverage, sources.backups);
+  for (const KnownState& state : sources.elsewhere) {
+    states.push_back({.revision = state.revision, .time = state.time, .copy = state.copy});
+  }
   std::ranges::stable_sort(states, [&](const KnownState& one, const KnownState& other) {
     return moment.time ? one.time < other.time : one.revision < other.revision;
   });
@@ -84,8 +89,9 @@ Status ExplainMissingState(const MomentSources& sources, const Moment& moment,
   const bool tells_gap = code == Code::kNotFound && !gap.empty() &&
                          (next_gap == after || next_gap == states.end()) && after != states.begin();
   text += tells_gap ? gap : cause.cause();
-  if (after != states.begin()) text += "; the nearest earlier state is " + (after - 1)->Describe();
-  if (after != states.end()) text += "; the nearest later state is " + after->Describe();
+  if (after != states.begin())
+    text += "; the nearest earlier state is " + DescribeKnown(*(after - 1));
+  if (after != states.end()) text += "; the nearest later state is " + DescribeKnown(*after);
   Status explained = tells_gap ? Status(code, text) : cause.WithCause(text);
   if (!states.empty())
     explained = explained.AndRemedy({"", {"backup ranges"}, " lists all states"});

@@ -9,6 +9,9 @@ namespace warden::archive {
 // Adds the nearest earlier and later recovery points to the error. kNotFound becomes kDataLoss if
 // the archive has a hole.
 Status ExplainMissingState(const MomentSources& sources, const Moment& moment, const Status& cause);
+// Returns the backups, and both ends of each recovery window.
+std::vector<KnownState> ListStates(const ArchiveReader& archive,
+                                   const std::vector<backup::Manifest>& backups);
 
 // Notes which revision the time resolved to, and warns if the clock was stepped afterwards.
 void RemarkOnTime(const RevisionAt& at, WallTime time, Findings& remarks);

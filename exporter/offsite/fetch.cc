@@ -21,7 +21,6 @@
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/pack.h"
 #include "exporter/offsite/rebuild.h"
-#include "exporter/offsite/recall.h"
 #include "exporter/offsite/trust.h"
 #include "exporter/snapshot/report.h"
 #include "exporter/snapshot/stored_file.h"
@@ -29,9 +28,6 @@
 
 namespace warden::offsite {
 namespace {
-
-// Names of holds. A hold by "fetch" marks a backup without a signature as fetched, so a repair has
-// a name of its own.
 
 Status NotWhatItSays(const std::string& what) {
   return Status(Code::kDataLoss, "the copy differs from its manifest: " + what);
@@ -72,7 +68,8 @@ Status Download(backup::Manifest& copy, const config::DestinationConfig& destina
                 const CopyContext& context, const Deadline& deadline) {
   const Files::Path spool = unpacked.parent_path();
   // The size is what the manifest says; what comes is checked against it.
-  const std::uint64_t needed = disk::SaturatingSum({copy.size_bytes, copy.stored->size_bytes});
+  const std::uint64_t needed = disk::SaturatingSum(
+      {copy.size_bytes, copy.stored->encryption == "none" ? 0 : copy.stored->size_bytes});
   WARDEN_RETURN_IF_ERROR(disk::CheckSpace(context.env.files, spool, {.bytes = needed}));
   BackgroundCheck check(copy.size_bytes);
   const Sink hash = [&](std::span<const std::byte> bytes) {
@@ -129,6 +126,7 @@ backup::Manifest AsFetched(const backup::Manifest& copy, const std::string& dest
 
 // Returns an error if the catalogue has backups of another cluster.
 Status CheckCluster(const CopySource& source, const backup::Manifest& copy, Files& files) {
+  if (backup::IsOffloaded(files, source.directory, copy.id)) return {};  // it is already listed
   WARDEN_ASSIGN_OR_RETURN(
       const backup::SummaryPtr local,
       backup::SummaryCache::Of(files, source.directory)->Read(backup::Freshness::kNames));
@@ -218,6 +216,24 @@ backup::Manifest AsRepaired(const backup::Manifest& here, const std::string& des
   return manifest;
 }
 
+// Adds the pin that keeps the daemon from offloading the backup again during a restore.
+backup::Manifest AsDownloaded(backup::Manifest manifest, WallTime now) {
+  std::erase_if(manifest.holds,
+                [](const backup::Hold& hold) { return hold.kind == backup::PinKind::kDownloaded; });
+  manifest.holds.push_back(backup::Hold::Of(backup::PinKind::kDownloaded, now, now + kFetchedHold,
+                                            "downloaded after it was offloaded"));
+  return manifest;
+}
+
+// Whether the backup is offloaded, and its local manifest authenticates this copy.
+bool IsListedHere(const CopySource& source, const backup::Manifest& copy, const DigestKeys& keys,
+                  Files& files) {
+  if (!backup::IsOffloaded(files, source.directory, copy.id)) return false;
+  const auto here = backup::ReadManifest(files, source.directory, copy.id);
+  return here.ok() && here->sha256 == copy.sha256 &&
+         !backup::IsForged(files, source.directory, copy.id, keys);
+}
+
 // The manifest of the copy, for a backup whose own manifest is forged. Holds are not signed, so the
 // holds of this machine stay.
 backup::Manifest InsteadOfForged(const backup::Manifest& here, backup::Manifest fetched) {
@@ -256,7 +272,7 @@ Result<backup::Manifest> PublishFetched(const CopySource& source, backup::Manife
     if (is_forged) {
       manifest = InsteadOfForged(*here, std::move(manifest));
     } else if (backup::IsOffloaded(files, source.directory, manifest.id)) {
-      manifest = WithRecallHold(*here, now);
+      manifest = AsDownloaded(*here, now);
     } else if (!is_repair && HasSnapshot(source, manifest, files).IgnoreError("replaced") == true) {
       return *here;  // a concurrent download has finished first
     } else {
@@ -328,7 +344,8 @@ Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string
   backup::Manifest copy = *found;
   WARDEN_ASSIGN_OR_RETURN(const backup::ManifestProof proof,
                           backup::ProveStored(context.env.files, store.directory(), id, keys));
-  WARDEN_RETURN_IF_ERROR(CheckOrigin(copy, proof, destination, options.unproven));
+  const bool is_listed = IsListedHere(source, copy, keys, context.env.files);
+  if (!is_listed) WARDEN_RETURN_IF_ERROR(CheckOrigin(copy, proof, destination, options.unproven));
   WARDEN_RETURN_IF_ERROR(CheckIsNeeded(source, copy, keys, context.env.files, deadline));
   WARDEN_RETURN_IF_ERROR(CheckCluster(source, copy, context.env.files));
   if (copy.stored->encryption != "none" && options.identity_file.empty()) {
@@ -344,11 +361,13 @@ Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string
   const Files::Path unpacked = spool->path() / copy.file;
   WARDEN_RETURN_IF_ERROR(Download(copy, destination, options, unpacked, context, deadline)
                              .WithContext("fetch backup " + id + " from " + destination.name));
-  Destination there(source, destination, context.env.files);
-  WARDEN_RETURN_IF_ERROR(there.Look(deadline));
-  if (const Status readable = there.records().CheckReadable(); !readable.ok())
-    context.env.progress.Note("warning: " + readable.message());
-  there.records().ApplyMarks(copy);
+  if (!is_listed) {
+    Destination there(source, destination, context.env.files);
+    WARDEN_RETURN_IF_ERROR(there.Look(deadline));
+    if (const Status readable = there.records().CheckReadable(); !readable.ok())
+      context.env.progress.Note("warning: " + readable.message());
+    there.records().ApplyMarks(copy);
+  }
   backup::Manifest manifest = AsFetched(copy, destination.name, context.env.clock.Now());
   // A digest of ours would prove what nothing has proven.
   backup::Sign(manifest, proof == backup::ManifestProof::kProven ? keys : DigestKeys());

@@ -12,8 +12,8 @@
 #include "exporter/metrics/instruments.h"
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/rebuild.h"
-#include "exporter/offsite/recall.h"
 #include "exporter/offsite/store.h"
+#include "exporter/recovery_point/copies.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/other_clusters.h"
 #include "exporter/recovery_point/snapshot_file.h"
@@ -29,11 +29,12 @@ Result<archive::Base> OpenListedBase(const ArchiveAccess& access, const backup::
   Result<archive::Base> base =
       archive::OpenBase(env.files, config.directory, listed, keys, env.stop);
   if (base.status().Is(snapshot::kOffloadedBackup)) {
-    WARDEN_ASSIGN_OR_RETURN(const auto whole,
-                            backup::Complete(env.files, config.directory, listed));
     WARDEN_ASSIGN_OR_RETURN(const auto scratch,
-                            offsite::RecallToScratch(config, whole, access.fetch, env));
-    return archive::OpenBase(env.files, scratch->path(), whole, keys, env.stop);
+                            TemporaryDirectory::Create(env.files, ScratchDirectory()));
+    const CopyRequest request{access.cluster, listed.id, access.fetch, scratch->path()};
+    WARDEN_ASSIGN_OR_RETURN(const backup::Manifest fetched, FetchOffloaded(request, env));
+    return archive::OpenBase(env.files, scratch->path(), fetched, keys, env.stop,
+                             access.fetch.verified.get());
   }
   if (!base.ok() || listed.local.form != backup::LocalForm::kCompressed) return base;
 
@@ -273,7 +274,8 @@ bool ArchivedStates::NeedsAllCopies(const archive::Moment& moment,
          });
 }
 
-Result<archive::FoundMoment> ArchivedStates::Find(const archive::Moment& moment) {
+Result<archive::FoundMoment> ArchivedStates::Find(
+    const archive::Moment& moment, const std::vector<archive::KnownState>& elsewhere) {
   WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, Backups());
   Result<archive::FoundMoment> found = WithFolders([&] {
     return archive::FindMoment({.archive = *reader_,
@@ -281,13 +283,14 @@ Result<archive::FoundMoment> ArchivedStates::Find(const archive::Moment& moment)
                                 .open = std::bind_front(&ArchivedStates::OpenBase, this),
                                 .now = env_.clock.Now(),
                                 .stop = env_.stop,
-                                .complete = std::bind_front(&ArchivedStates::Complete, this)},
+                                .complete = std::bind_front(&ArchivedStates::Complete, this),
+                                .elsewhere = elsewhere},
                                moment);
   });
   if (NeedsAllCopies(moment, found)) {
     access_.search.reset();
     backups_.reset();
-    return Find(moment);
+    return Find(moment, elsewhere);
   }
   if (found.ok() || complaints_.empty()) return found;
   return found.error().WithCause(found.error().cause() +

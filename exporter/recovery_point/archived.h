@@ -21,7 +21,7 @@
 namespace warden::recovery_point {
 
 // How long the download of a backup and its segments may take. Gigabytes can take hours on a
-// slow link, and rclone itself gives up on a transfer that stalls.
+// slow link, and a stalled transfer ends much earlier (offsite/stall_guard.h).
 inline constexpr Seconds kFetchTime{24L * 3600};
 
 struct ArchiveAccess {
@@ -70,7 +70,8 @@ class ArchivedStates {
   // The directory that has the file of a base that was opened.
   Files::Path DirectoryOf(const archive::Base& base) const;
   // As archive::FindMoment.
-  Result<archive::FoundMoment> Find(const archive::Moment& moment);
+  Result<archive::FoundMoment> Find(const archive::Moment& moment,
+                                    const std::vector<archive::KnownState>& elsewhere = {});
 
   // Makes a backup of a replayed state. With `preview`, only writes it into this file.
   Result<backup::Manifest> Publish(const archive::FoundMoment& found,

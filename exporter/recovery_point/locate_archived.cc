@@ -9,6 +9,8 @@
 #include "exporter/archive/stored_subject.h"
 #include "exporter/base/text.h"
 #include "exporter/recovery_point/archived.h"
+#include "exporter/recovery_point/lookup.h"
+#include "exporter/recovery_point/search.h"
 
 namespace warden::recovery_point {
 namespace {
@@ -90,13 +92,17 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
   WARDEN_ASSIGN_OR_RETURN(const archive::Moment wanted, request.target.Parse());
   offsite::FetchOptions fetch = request.fetch;
   fetch.verified = found.verified;
-  auto opened = ArchivedStates::Open({.cluster = *request.cluster,
-                                      .destination = destination,
-                                      .fetch = fetch,
-                                      .scratch = found.scratch ? found.scratch->path() : "",
-                                      .search = offsite::CopySearch{wanted.revision, wanted.time},
-                                      .known_base = request.known_base},
-                                     env);
+  ArchiveAccess access{.cluster = *request.cluster,
+                       .destination = destination,
+                       .fetch = fetch,
+                       .scratch = found.scratch ? found.scratch->path() : "",
+                       .search = offsite::CopySearch{wanted.revision, wanted.time},
+                       .known_base = request.known_base};
+  // The newest local state is waiting as a fallback.
+  if (request.destination.empty() && !request.target.given()) {
+    access.answer_time = kReportAnswerTime;
+  }
+  auto opened = ArchivedStates::Open(std::move(access), env);
   const bool is_configured = request.cluster->backup->archive.has_value();
   if (!opened.ok() && is_configured) return opened.error().WithContext("read the archive");
   if (!opened.ok() || ((*opened)->empty() && !(is_configured && request.target.by_time()))) {
@@ -116,10 +122,17 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
     AddNewerValues(states, base, found);
     return true;
   }
-  const Result<archive::FoundMoment> moment = states.Find(wanted);
+  const Result<archive::FoundMoment> moment = states.Find(wanted, found.elsewhere);
   // Files of an archive that was switched off do not hide the times of the backups.
   if (!is_configured && moment.status().code() == Code::kNotFound) return false;
-  WARDEN_RETURN_IF_ERROR(moment.status());
+  if (!moment.ok()) {
+    // Find may have read more manifests.
+    if (const auto all = states.Backups(); all.ok() && request.target.given()) {
+      const std::vector<archive::KnownState> here = archive::ListStates(states.reader(), **all);
+      found.elsewhere.insert(found.elsewhere.end(), here.begin(), here.end());
+    }
+    return moment.error();
+  }
   if (moment->ends_at_hole && at_hole == AtHole::kRefuse) {
     return Status(Code::kDataLoss, "the changes after revision " +
                                        std::to_string(moment->revision) +
@@ -215,23 +228,27 @@ Status RelateToArchive(const Request& request, const Env& env, Location& found) 
   if (request.is_for_restore && end.revision > *backup.revision) {
     const bool is_abandoned =
         archive::AreLaterChangesAbandoned(states.reader(), backup, env.clock.Now());
-    found.remarks.push_back(ArchiveRisk(
-        "the archive has newer data, up to revision " + std::to_string(end.revision) + " at " +
-        FormatTime(end.time) + "; to restore it, use \"latest\" and --config.file" +
-        (is_abandoned ? ", and this time with --at-time" : "")));
+    found.remarks.push_back(
+        ArchiveRisk("the archive has newer data, up to revision " + std::to_string(end.revision) +
+                    " at " + FormatTime(end.time) + "; to restore it, use \"latest\"" +
+                    (found.is_backup ? "" : " and --config.file") +
+                    (is_abandoned ? " with --at-time " + FormatTime(end.time) : "")));
   }
   return {};
 }
 
 Result<backup::Manifest> Assemble(Request request, const Env& env) {
   request.is_for_restore = true;
-  Location found{.path = {}, .catalogue = request.cluster->backup->directory};
-  WARDEN_ASSIGN_OR_RETURN(const bool has_archive, LocateArchived(request, env, found));
-  if (!has_archive) {
+  request.source = kLatest;
+  Location found{.path = {}, .catalogue = request.cluster->backup->directory, .is_latest = true};
+  const Locator locate = [](const Request& wanted, const Env& with, Location& into) {
+    WARDEN_ASSIGN_OR_RETURN(const bool has_archive, LocateArchived(wanted, with, into));
+    if (has_archive) return Status();
     return Status(Code::kNotFound,
                   "no verified backup or continuous archive covers this recovery point",
                   {"", {"backup ranges"}, " lists the states that can be restored"});
-  }
+  };
+  WARDEN_RETURN_IF_ERROR(SearchCatalog(request, locate, env, found));
   WARDEN_RETURN_IF_ERROR(found.unwritten);
   if (found.target && found.target->revision) {
     return Status(Code::kNotFound,

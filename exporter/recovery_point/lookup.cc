@@ -42,7 +42,7 @@ Result<std::string> CompleteIdIn(Files& files, const Files::Path& directory,
   return backup::CompleteId(name, ids);
 }
 
-// At a shared destination, `backup list` also shows the backups that other hosts have taken.
+// For commands that change a local backup, and so cannot use a copy.
 Remedy AdviseOnMissingBackup(Files& files, const Files::Path& directory, const std::string& name) {
   const Files::Path caches = directory / backup::kCopiesName;
   const auto entries = files.ListNames(caches).IgnoreError("there may be no destination");

@@ -1,6 +1,7 @@
 #include "exporter/recovery_point/recovery_point.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <span>
 #include <utility>
@@ -8,54 +9,19 @@
 
 #include "exporter/backup/local_forms.h"
 #include "exporter/backup/manifest_proof.h"
+#include "exporter/backup/summary_cache.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
-#include "exporter/metrics/instruments.h"
-#include "exporter/offsite/rebuild.h"
-#include "exporter/offsite/recall.h"
 #include "exporter/recovery_point/archived.h"
+#include "exporter/recovery_point/copies.h"
 #include "exporter/recovery_point/locate_archived.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/other_clusters.h"
+#include "exporter/recovery_point/search.h"
 #include "exporter/snapshot/stored_file.h"
 
 namespace warden::recovery_point {
 namespace {
-
-constexpr Seconds kAskingTime{60};
-
-std::string DescribeCopy(const backup::Manifest& copy) {
-  const bool is_encrypted = copy.stored && copy.stored->encryption != "none";
-  return copy.id + (copy.revision ? " at revision " + std::to_string(*copy.revision) : "") +
-         (is_encrypted ? ", encrypted: add --identity FILE" : "");
-}
-
-// Says which copy the destination has. Fails if it has none that can be restored.
-Result<std::string> AskDestination(const config::DestinationConfig& destination,
-                                   const std::string& id, const Env& env) {
-  const std::string name = "destination " + destination.name;
-  const Deadline deadline = env.After(kAskingTime);
-  if (id != kLatest) {
-    WARDEN_ASSIGN_OR_RETURN(const auto copy, offsite::AskForCopy(destination, id, deadline));
-    return name + " has " + DescribeCopy(copy.manifest);
-  }
-  const auto there = offsite::AskForCopies(destination, deadline);
-  if (!there.ok()) return there.error().WithContext(name);
-  if (!there->newest) return Status(Code::kNotFound, name + " has no usable copy");
-  return name + " has " + offsite::CountCopies(there->count) + ", the newest " +
-         DescribeCopy(there->newest->manifest);
-}
-
-// Asks each destination for its copies: the catalogue that lists them is lost.
-Status SuggestCopies(Status missing, const Request& request, const Env& env) {
-  bool has_copy = false;
-  for (const config::DestinationConfig& destination : request.cluster->backup->destinations) {
-    const Result<std::string> answer = AskDestination(destination, request.source, env);
-    missing = missing.AndRemedy(answer.ok() ? *answer : ToSingleLine(answer.error().message()));
-    has_copy = has_copy || answer.ok();
-  }
-  return missing.AndRemedy(has_copy ? "add --destination NAME to restore such a copy" : "");
-}
 
 // Says which newer copies were not used: the newest, and how many more.
 std::string DescribeRefused(const std::vector<std::string>& refused) {
@@ -82,48 +48,25 @@ Status CheckQuarantine(const Request& request, const Location& found) {
   return {Code::kFailedPrecondition, cause, text + found.path.string()};
 }
 
-// Puts the copy into the catalogue, as `backup fetch` does, unless the backup is there. A copy that
-// is only read goes into the scratch directory.
+// A restore keeps the backup, as `backup fetch` does. Other commands use a scratch directory.
+Result<CopyRequest> PrepareFetch(const Request& request, const std::string& name, const Env& env,
+                                 Location& found) {
+  CopyRequest copy{.cluster = *request.cluster, .name = name, .fetch = request.fetch};
+  copy.fetch.verified = found.verified;
+  if (request.writes_catalogue()) return copy;
+  WARDEN_ASSIGN_OR_RETURN(found.scratch, TemporaryDirectory::Create(env.files, ScratchDirectory()));
+  copy.scratch = found.scratch->path();
+  return copy;
+}
+
 Result<backup::Manifest> FetchCopy(const Request& request, const Env& env, Location& found) {
   WARDEN_ASSIGN_OR_RETURN(
       const config::DestinationConfig* destination,
       ChooseDestination(*request.cluster, request.destination, "--destination"));
-  offsite::CopySource source = offsite::CopySourceOf(*request.cluster);
-  if (request.writes_catalogue()) {
-    WARDEN_RETURN_IF_ERROR(env.files.MakeDirectories(source.directory));
-  }
-  const offsite::Unproven unproven = request.fetch.unproven;
+  WARDEN_ASSIGN_OR_RETURN(const auto copy, PrepareFetch(request, request.source, env, found));
   std::vector<std::string> refused;
-  WARDEN_ASSIGN_OR_RETURN(
-      const offsite::FoundCopy copy,
-      request.source == kLatest
-          ? offsite::AskForNewest(source, *destination, unproven, env.files, env.After(kAskingTime),
-                                  refused)
-          : offsite::AskForCopy(*destination, request.source, env.After(kAskingTime)));
-  for (const std::string& reason : refused) env.progress.Note("not restored: " + reason);
+  Result<backup::Manifest> fetched = FetchFrom(*destination, copy, env, refused);
   found.refused = DescribeRefused(refused);
-  if (!request.writes_catalogue()) {
-    WARDEN_RETURN_IF_ERROR(
-        CompareWithCatalogue(env.files, source.directory, destination->name, copy.manifest));
-    WARDEN_ASSIGN_OR_RETURN(found.scratch,
-                            TemporaryDirectory::Create(env.files, ScratchDirectory()));
-    source.directory = found.scratch->path();
-  }
-  metrics::Instruments instruments;
-  const offsite::CopyContext copying{env, instruments};
-  WARDEN_RETURN_IF_ERROR(offsite::RecordFound(source, copy, *destination, unproven, copying));
-  offsite::FetchOptions fetch = request.fetch;
-  fetch.progress = &env.progress;
-  fetch.verified = found.verified;
-  Result<backup::Manifest> fetched = offsite::FetchBackup(source, copy.manifest.id, *destination,
-                                                          fetch, copying, env.After(kFetchTime));
-  if (fetched.status().code() == Code::kAlreadyExists) {
-    return backup::ReadManifest(env.files, source.directory, copy.manifest.id);
-  }
-  if (fetched.ok()) {
-    env.progress.Note("fetched backup " + copy.manifest.id + " from " + destination->name +
-                      (request.writes_catalogue() ? " into " + source.directory.string() : ""));
-  }
   return fetched;
 }
 
@@ -133,8 +76,6 @@ Result<backup::Manifest> ProvideBackup(const Request& request, const Env& env, L
   if (!request.destination.empty()) return FetchCopy(request, env, found);
   if (!request.is_for_restore) return FindBackupAndWarn(found.catalogue, request.source, env);
   auto manifest = FindBackup(env.files, found.catalogue, request.source, env.clock.Now());
-  if (manifest.status().code() == Code::kNotFound)
-    return SuggestCopies(manifest.error(), request, env);
   if (manifest.status().code() == Code::kDataLoss) return found.WithRemedy(manifest.error());
   return manifest;
 }
@@ -156,21 +97,14 @@ Result<bool> LocateArchivedPatiently(const Request& request, const Env& env, Loc
   }
 }
 
-// Downloads the snapshot if it is only off-site. As with a copy, only a restore keeps it.
-Status RecallIfOffloaded(const Request& request, const Env& env, Location& found) {
+Status FetchIfOffloaded(const Request& request, const Env& env, Location& found) {
   backup::Manifest& manifest = found.manifest.value();
   if (found.path != found.catalogue / manifest.file ||
       !backup::IsOffloaded(env.files, found.catalogue, manifest.id))
     return {};
-  const config::BackupConfig& config = *request.cluster->backup;
-  if (request.writes_catalogue()) {
-    WARDEN_ASSIGN_OR_RETURN(manifest,
-                            offsite::RecallToCatalogue(config, manifest, request.fetch, env));
-    return {};
-  }
-  WARDEN_ASSIGN_OR_RETURN(found.scratch,
-                          offsite::RecallToScratch(config, manifest, request.fetch, env));
-  found.path = found.scratch->path() / manifest.file;
+  WARDEN_ASSIGN_OR_RETURN(const auto copy, PrepareFetch(request, manifest.id, env, found));
+  WARDEN_ASSIGN_OR_RETURN(manifest, FetchOffloaded(copy, env));
+  if (!copy.scratch.empty()) found.path = copy.scratch / manifest.file;
   return {};
 }
 
@@ -182,7 +116,7 @@ Status LocateState(const Request& request, const Env& env, Location& found) {
           {"to use a backup without the archive, specify its ID from ", {"backup list"}});
     }
     WARDEN_RETURN_IF_ERROR(is_archived.status());
-    if (*is_archived) return RecallIfOffloaded(request, env, found);
+    if (*is_archived) return FetchIfOffloaded(request, env, found);
     found.scratch.reset();
   }
   WARDEN_ASSIGN_OR_RETURN(found.manifest, ProvideBackup(request, env, found));
@@ -193,7 +127,7 @@ Status LocateState(const Request& request, const Env& env, Location& found) {
   if (backup::IsForged(env.files, directory, found.manifest->id, keys)) {
     return backup::ForgedManifest(found.manifest->id);
   }
-  WARDEN_RETURN_IF_ERROR(RecallIfOffloaded(request, env, found));
+  WARDEN_RETURN_IF_ERROR(FetchIfOffloaded(request, env, found));
   return found.is_latest ? Status() : RelateToArchive(request, env, found);
 }
 
@@ -211,7 +145,7 @@ Status LocateBackup(const Request& request, const Env& env, Location& found) {
   WARDEN_ASSIGN_OR_RETURN(ActAsOwner acting, EnterCatalogue(env.files, found.catalogue));
   found.acting = std::make_shared<ActAsOwner>(std::move(acting));
   found.has_destinations = !request.cluster->backup->destinations.empty();
-  WARDEN_RETURN_IF_ERROR(LocateState(request, env, found));
+  WARDEN_RETURN_IF_ERROR(SearchCatalog(request, LocateState, env, found));
   if (found.name.empty()) found.name = found.manifest->id;
   found.lineage = backup::Lineage::Load(env.files, found.catalogue)
                       .IgnoreError("a restored cluster then counts as foreign")
@@ -253,7 +187,24 @@ Status LocateFile(const Request& request, const Env& env, Location& found) {
   return RelateToArchive(related, env, found);
 }
 
-Result<Location> Locate(const Request& request, const Env& env) {
+// Returns the ID if the path is the marker of an offloaded backup, which is what `ls` shows.
+std::string IdOfMarker(const Files::Path& path) {
+  const std::string name = path.filename().string();
+  const std::string id = name.substr(0, name.find('.'));
+  const bool is_marker =
+      backup::IsId(id) && name == backup::LocalFileName(id, backup::LocalForm::kOffloaded);
+  return is_marker ? id : "";
+}
+
+Result<Location> Locate(Request request, const Env& env) {
+  if (const std::string id = IdOfMarker(request.source); !id.empty()) {
+    if (request.is_plain_file || request.cluster == nullptr) {
+      return Status(Code::kFailedPrecondition,
+                    request.source + " only marks a backup that is stored off-site",
+                    "specify its ID instead: " + id);
+    }
+    request.source = id;
+  }
   Location found{.path = request.source};
   if (request.is_plain_file || !NamesBackup(request.source)) found.name = request.source;
   if (request.is_plain_file) return found;
@@ -310,6 +261,18 @@ Status Location::WithRemedy(const Status& fault) const {
   return fault.AndRemedy(fetch.Then({"choose another backup from ", {"backup list"}}));
 }
 
+Result<backup::Timeline> Location::LoadTimeline(std::uint64_t cluster_id, const Env& env) const {
+  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner owner, ActAsOwner::Of(catalogue));
+  WARDEN_ASSIGN_OR_RETURN(auto local, IfPresent(backup::ListAbridged(env.files, catalogue)));
+  backup::Listing listing = std::move(local).value_or(backup::Listing());
+  std::ranges::copy(copies, std::back_inserter(listing.backups));
+  std::ranges::stable_sort(listing.backups, std::greater(), &backup::Manifest::created);
+  const auto marks = backup::LoadRevisionMarks(env.files, catalogue)
+                         .IgnoreError("later times stay unknown")
+                         .value_or(std::vector<backup::RevisionMark>());
+  return backup::TimelineOf(listing, marks, cluster_id, env.clock.Now());
+}
+
 Result<std::int64_t> RecoveryPoint::FindRevision(const Env& env,
                                                  const Result<Files::Path>& backups) const {
   WARDEN_RETURN_IF_ERROR(target.Parse().status());
@@ -317,9 +280,12 @@ Result<std::int64_t> RecoveryPoint::FindRevision(const Env& env,
   const mvcc::KeySpace& keys = snapshot->keys();
   RecoveryWindow window{.oldest = std::max<std::int64_t>(keys.contents().compaction().revision, 1)};
   WARDEN_ASSIGN_OR_RETURN(window.newest, NewestRevisionOf(keys));
-  const Result<Files::Path> directory = location.is_backup ? location.catalogue : backups;
-  Result<backup::Timeline> timeline =
-      directory.ok() ? FindTimeline(location.path, *directory, env) : directory.error();
+  const auto load_timeline = [&]() -> Result<backup::Timeline> {
+    if (location.is_backup) return location.LoadTimeline(location.manifest.value().cluster_id, env);
+    WARDEN_RETURN_IF_ERROR(backups.status());
+    return FindTimeline(location.path, *backups, env);
+  };
+  Result<backup::Timeline> timeline = load_timeline();
   // For a revision, the times only help to find another backup.
   if (!timeline.ok() && target.by_time()) return timeline.error();
   if (timeline.ok()) window.timeline = *std::move(timeline);

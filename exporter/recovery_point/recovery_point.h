@@ -31,7 +31,7 @@ struct Request {
   std::string source;  // a file, the id of a backup, or "latest"
   RecoveryTarget target = {};
   const config::ClusterConfig* cluster = nullptr;  // nullptr without a configuration
-  std::string destination = {};                    // fetch the backup from there; may be empty
+  std::string destination = {};                    // the only one to search; empty: all
   offsite::FetchOptions fetch = {};                // its identity also opens an encrypted file
 
   // The commands differ in the following fields.
@@ -73,6 +73,10 @@ struct Location {
   bool is_backup = false;  // the source is an id or "latest"
   bool is_latest = false;
   bool has_destinations = false;
+  std::string destination = {};  // that the search has chosen, if the request names none
+  // The backups that only destinations have, and the states outside the location being searched.
+  std::vector<backup::Manifest> copies = {};
+  std::vector<archive::KnownState> elsewhere = {};
   std::string refused = {};  // why newer copies at the destination were not used; may be empty
 
   // The state that is only read. The manifest is then that of its base; in a preview, it is the
@@ -96,6 +100,8 @@ struct Location {
 
   // Adds to the error about a damaged backup how another backup can be restored.
   Status WithRemedy(const Status& fault) const;
+  // Like backup::Timeline::Load for `catalogue`, but includes `copies`.
+  Result<backup::Timeline> LoadTimeline(std::uint64_t cluster_id, const Env& env) const;
 };
 
 struct RecoveryPoint {

@@ -9,7 +9,8 @@
 #include "exporter/base/text.h"
 #include "exporter/base/version.h"
 #include "exporter/mvcc/hashes.h"
-#include "exporter/offsite/recall.h"
+#include "exporter/recovery_point/catalog.h"
+#include "exporter/recovery_point/copies.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/recovery_point.h"
 
@@ -82,10 +83,10 @@ Result<StockStatus> ReadStockStatus(const SnapshotFile& file, const mvcc::Inspec
 
 std::string FindDamageInAnyForm(const config::BackupConfig& config,
                                 const backup::Manifest& manifest, const Env& env) {
-  if (!backup::IsOffloaded(env.files, config.directory, manifest.id)) {
+  if (!manifest.stored && !backup::IsOffloaded(env.files, config.directory, manifest.id)) {
     return backup::FindDamage(env.files, config.directory, manifest);
   }
-  const Status verified = offsite::VerifyOffloaded(config, manifest, env);
+  const Status verified = VerifyAnyCopy(config, manifest, env);
   return verified.ok() ? "" : ToSingleLine(verified.message());
 }
 
@@ -98,8 +99,11 @@ Result<CatalogueReport> VerifyBackups(const config::BackupConfig& config,
   CatalogueReport report;
   std::vector<backup::Manifest> chosen;
   for (const std::string& name : names) {
+    // "latest" is the check of the local backups, so a copy must not hide their absence.
     WARDEN_ASSIGN_OR_RETURN(const backup::Manifest named,
-                            FindBackup(env.files, directory, name, env.clock.Now()));
+                            name == kLatest
+                                ? FindBackup(env.files, directory, name, env.clock.Now())
+                                : Catalog(config, env.files).Find(name, env));
     chosen.push_back(named);
     if (name != kLatest) continue;
     for (const backup::Unusable& newer : listing.UnusableAfter(named)) {

@@ -300,6 +300,7 @@ Result<Plan> CreatePlan(PlanOptions options, const Env& env) {
   options.source.is_preview = options.is_preview;
   WARDEN_ASSIGN_OR_RETURN(const recovery_point::RecoveryPoint point,
                           recovery_point::Open(options.source, env));
+  if (options.source.destination.empty()) options.source.destination = point.location.destination;
   WARDEN_ASSIGN_OR_RETURN(ReadFacts facts, VerifySource(point, env));
   if (options.on_verified) WARDEN_RETURN_IF_ERROR(options.on_verified(point.file.path()));
   backup::Timeline timeline;
@@ -320,7 +321,7 @@ Result<Plan> CreatePlan(PlanOptions options, const Env& env) {
       wishes.seen.push_back(
           {.at = mark.at, .revision = mark.revision, .cluster_id = mark.cluster_id});
     }
-    timeline = backup::Timeline::Load(env.files, catalogue, facts.facts.cluster_id, env.clock.Now())
+    timeline = point.location.LoadTimeline(facts.facts.cluster_id, env)
                    .IgnoreError("a time is then refused or reported as vague")
                    .value_or(backup::Timeline());
   }

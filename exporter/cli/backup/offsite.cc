@@ -18,6 +18,7 @@
 #include "exporter/offsite/copier.h"
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/rebuild.h"
+#include "exporter/recovery_point/catalog.h"
 #include "exporter/recovery_point/lookup.h"
 
 namespace warden::cli {
@@ -135,12 +136,32 @@ std::string DescribeRebuilt(const offsite::Rebuilt& rebuilt) {
   return text + ", " + std::to_string(removed) + " missing or corrupt (removed from the index)";
 }
 
+Result<const config::DestinationConfig*> ChooseFetchSource(const BackupOffsiteFlags& flags,
+                                                           const config::ClusterConfig& cluster,
+                                                           Files& files) {
+  if (!flags.destination.empty() || cluster.backup->destinations.size() < 2) {
+    return flags.Destination(cluster);
+  }
+  return recovery_point::Catalog(*cluster.backup, files).DestinationsFor(flags.id).front();
+}
+
+// RefreshCopies leaves the index alone during an upload, so it may still lack the copy.
+Status RecordIfUnknown(const Offsite& offsite, const std::string& id,
+                       const config::DestinationConfig& destination, offsite::Unproven unproven,
+                       CommandEnv& command) {
+  const offsite::DestinationStore store(command.files(), offsite.source.directory,
+                                        destination.name);
+  if (store.Find(id).status().code() != Code::kNotFound) return {};
+  WARDEN_ASSIGN_OR_RETURN(const auto copy, offsite::AskForCopy(destination, id, offsite.deadline));
+  return offsite::RecordFound(offsite.source, copy, destination, unproven, command.ForCopies());
+}
+
 int RunBackupFetch(Console& console, const BackupOffsiteFlags& flags) {
   const Interruption interruption;
   CommandEnv command(console);
   const auto offsite = Prepare(flags, command, interruption);
   if (!offsite.ok()) return Fail(console, kUsage, offsite.error());
-  const auto destination = flags.Destination(*offsite->target.cluster);
+  const auto destination = ChooseFetchSource(flags, *offsite->target.cluster, command.files());
   if (!destination.ok()) return Fail(console, kUsage, destination.error());
   const Status learnt =
       LearnCopiesOfDestination(flags.target, *offsite->target.cluster, flags.unproven, command)
@@ -172,6 +193,10 @@ int RunBackupFetch(Console& console, const BackupOffsiteFlags& flags) {
     flags.dry_run.Report(console, flags.format.format(), "",
                          "fetch " + id + " from " + (*destination)->name, {{"id", id}});
     return kSuccess;
+  }
+  const Status known = RecordIfUnknown(*offsite, id, **destination, flags.Belief(), command);
+  if (!known.ok()) {
+    return Fail(console, kFailed, known.AndRemedy(offsite::AdviseRebuild((*destination)->name)));
   }
   offsite::FetchOptions options = flags.identity.ForFetch(flags.unproven);
   options.progress = &command.env().progress;

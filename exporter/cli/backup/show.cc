@@ -12,7 +12,7 @@
 #include "exporter/cli/output/backup_screen.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/offsite/store.h"
-#include "exporter/recovery_point/lookup.h"
+#include "exporter/recovery_point/catalog.h"
 
 namespace warden::cli {
 namespace {
@@ -88,11 +88,11 @@ int RunBackupShow(Console& console, const BackupShowFlags& flags) {
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const auto backup =
-      recovery_point::FindBackupAndWarn(target->backup().directory, flags.id, command.env());
+      recovery_point::Catalog(target->backup(), command.files()).Find(flags.id, command.env());
   if (!backup.ok()) return Fail(console, kFailed, backup.error());
   const auto file = backup::FindLocalFile(command.files(), target->backup().directory, backup->id,
                                           backup->size_bytes);
-  if (!file.ok()) Note(console, "warning: " + file.error().message());
+  if (!file.ok() && !backup->stored) Note(console, "warning: " + file.error().message());
   Json copies = Json::array();
   for (const config::DestinationConfig& destination : target->backup().destinations) {
     const offsite::DestinationStore store(command.files(), target->backup().directory,

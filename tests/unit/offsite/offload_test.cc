@@ -7,7 +7,6 @@
 #include "exporter/backup/compress.h"
 #include "exporter/backup/local_forms.h"
 #include "exporter/base/text.h"
-#include "exporter/offsite/recall.h"
 #include "tests/unit/offsite/copies.h"
 #include "tests/unit/support/process.h"
 #include "tests/unit/support/thorough.h"
@@ -25,12 +24,7 @@ class OffloadTest : public CopiesTest {
   auto Offloader() { return MakeOffloader(source_, {destination_}, MakeContext()); }
   Status Offload() { return Offloader()->Offload(old_.id, {}); }
   Status Compress() { return backup::CompressBackup({}, source_.directory, old_.id, {}); }
-  Status Recall() {
-    config::BackupConfig config;
-    config.directory = source_.directory;
-    config.destinations = {destination_};
-    return RecallToCatalogue(config, old_, {}, MakeContext().env).status();
-  }
+  Status Recall() { return Fetch(old_.id).status(); }
   // As retention and the alerts see it.
   std::string State() {
     const auto listing = backup::ListAbridged(posix_, source_.directory);

@@ -77,7 +77,7 @@ TEST_F(OpenTest, NotesAnUnreadableManifestOfAFileAlsoForKeys) {
 
 TEST_F(OpenTest, FetchesALostBackupFromTheDestination) {
   const backup::Manifest sent = Send(1);
-  EXPECT_EQ(OpenInCluster({.source = "latest"}).status().code(), Code::kNotFound);
+  EXPECT_EQ(OpenInCluster({.source = "latest"})->location.manifest->id, sent.id);
   EXPECT_EQ(*FindLatestCopy(posix_, source_.directory, "far", clock_.Now()), sent.id);
   const auto point = OpenInCluster({.source = "latest", .destination = "far"});
   ASSERT_TRUE(point.ok()) << point.status().message();

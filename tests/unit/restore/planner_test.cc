@@ -99,10 +99,8 @@ TEST_F(PlannerTest, ErrorsNameTheRightFlagAndOnlyCopiesThatExist) {
   const backup::Manifest sent = Send(1);
   const std::string unknown = PlanFrom("latest", "nope").status().message();
   EXPECT_TRUE(testing::HasParts(unknown, {"--destination nope", "far"}));
-  const std::string remedy = "--destination NAME";
-  EXPECT_NE(PlanFrom(sent.id).status().message().find(remedy), std::string::npos);
-  const std::string absent = PlanFrom(backup::IdOfBackup(7)).status().message();
-  EXPECT_EQ(absent.find(remedy), std::string::npos) << absent;
+  EXPECT_TRUE(PlanFrom(sent.id).ok());
+  EXPECT_EQ(PlanFrom(backup::IdOfBackup(7)).status().code(), Code::kNotFound);
 }
 
 TEST_F(PlannerTest, RestoresAnEarlierRevisionButNotAnEmptyCluster) {
