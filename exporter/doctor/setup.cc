@@ -10,6 +10,7 @@
 #include "exporter/doctor/service.h"
 #include "exporter/http/listen.h"
 #include "exporter/offsite/preflight.h"
+#include "exporter/offsite/relocate.h"
 
 namespace warden::doctor {
 namespace {
@@ -57,6 +58,13 @@ ConfigReport CheckConfigFile(const std::string& file, const Clock& clock) {
     if (!warning.subject.empty()) text += "module " + warning.subject + ": ";
     add(text + warning.found);
     ++report.warnings;
+  }
+  for (const config::ClusterConfig& cluster : clusters) {
+    if (!cluster.backup) continue;
+    for (const std::string& text : offsite::DescribeStranded(*cluster.backup, MachineFiles())) {
+      add("warning: cluster " + cluster.name + ": " + text);
+      ++report.warnings;
+    }
   }
   // `systemctl reload` runs this as the service, which has then just read the files itself.
   if (!IsRoot()) return report;

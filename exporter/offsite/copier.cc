@@ -367,6 +367,8 @@ Status DestinationCopier::ForgetOtherLocation(const backup::Summary& local, cons
   *round.hosts = {};
   WARDEN_RETURN_IF_ERROR(round.hosts->Save(round.files(), source_.directory, destination_.name));
   round.ledger = {};
+  const auto left_behind = std::ranges::count_if(
+      round.copies, [&](const auto& copy) { return !CanUpload(local.Find(copy.first)); });
   for (const auto& copy : round.copies) WARDEN_RETURN_IF_ERROR(store_.Forget(copy.first));
   round.copies.clear();
   context_.env.log.Log(LogLevel::kWarn,
@@ -374,6 +376,7 @@ Status DestinationCopier::ForgetOtherLocation(const backup::Summary& local, cons
                        {{"etcd_cluster", source_.cluster},
                         {"destination", destination_.name},
                         {"before", before},
+                        {"backups_left_behind", static_cast<std::size_t>(left_behind)},
                         {"hint", "update the destination in recovery.key"}});
   return {};
 }

@@ -23,6 +23,10 @@ std::shared_ptr<backup::Offloader> MakeOffloader(
 // backups that have an intact copy there. Call it after the round has handled damaged copies.
 Status ReconcileOffloaded(Round& round);
 
+// If the backup is offloaded elsewhere, verifies its copy at this destination and makes it the one
+// that counts. kFailedPrecondition: this destination cannot hold offloaded backups.
+Status RelyOnCopy(Round& round, const std::string& id);
+
 // Marks offloaded backups as lost if their destination is no longer configured, because nothing
 // checks those copies. Call it when a configuration takes effect. Failures are logged.
 void ReportRemovedDestinations(const CopySource& source,

@@ -53,9 +53,13 @@ class StoredForms(ServiceTest):
         backup = {
             "directory": str(self.backups),
             "manifest_key_file": str(signing_key),
-            "destinations": [destination],
             "archive": {},
         }
+        self.backup_section, self.far = backup, destination
+        self.use_destinations(destination)
+
+    def use_destinations(self, *destinations):
+        backup = self.backup_section | {"destinations": list(destinations)}
         section = cluster_section(self.cluster, backup=backup)
         self.config = write_config(self.directory / "warden.yaml", [section])
 
@@ -218,6 +222,29 @@ class StoredForms(ServiceTest):
         self.assert_restored("early")
         self.change_form()
         self.check_restores(self.identity)
+
+    def test_moves_to_another_destination_without_the_private_key(self):
+        self.make_history("off-site")
+        old, new = self.old["id"], self.far | {"name": "new", "remote": str(self.directory / "new")}
+        self.use_destinations(new)
+        self.assertEqual(1, self.count_stranded())
+        self.use_destinations(self.far, new)
+        self.cli("backup copy", "--from=far", "--destination=new")
+        self.use_destinations(new)
+        self.assertEqual(0, self.count_stranded())
+        shutil.rmtree(self.directory / "far")
+        self.check_daemon()
+
+        # Without its manifest and marker, it is an ordinary copy, and works the same.
+        for file in self.backups.glob(f"{old}.*"):
+            file.unlink()
+        self.assertEqual("off-site", self.shown()["local"]["form"])
+        self.cli("backup verify", old)
+        self.assertIn(OLD_VALUE, self.cli("snapshot get", old[-8:], KEY, self.identity))
+
+    def count_stranded(self):
+        messages = json.loads(self.cli("check-config", "-w", "json"))["messages"]
+        return sum(str(self.directory / "far") in each for each in messages)
 
 
 if __name__ == "__main__":

@@ -18,6 +18,7 @@
 #include "exporter/offsite/copier.h"
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/rebuild.h"
+#include "exporter/offsite/relocate.h"
 #include "exporter/recovery_point/catalog.h"
 #include "exporter/recovery_point/lookup.h"
 
@@ -29,6 +30,7 @@ struct BackupOffsiteFlags {
   DryRunFlag dry_run;
   FormatFlag format;
   std::string destination;
+  std::string from;
   std::string id;
   IdentityFlag identity;
   std::string timeout = "1h";
@@ -82,11 +84,55 @@ Result<std::size_t> CopyAndCount(Console& console, offsite::DestinationCopier& c
   return copies.size();
 }
 
+Result<offsite::Relocated> Relocate(Console& console, const Offsite& offsite,
+                                    const config::DestinationConfig& from,
+                                    const config::DestinationConfig& to, bool is_preview,
+                                    CommandEnv& command) {
+  if (!is_preview) {
+    offsite::DestinationCopier copier(offsite.source, to, command.ForCopies());
+    WARDEN_RETURN_IF_ERROR(CopyAfterOtherProcess(console, copier, offsite.deadline));
+  }
+  while (true) {
+    auto done = offsite::RelocateCopies(offsite.source, from, to, is_preview, command.ForCopies(),
+                                        offsite.deadline);
+    const bool may_wait =
+        SystemClock().Steady() < offsite.deadline.at && !offsite.deadline.stop.stop_requested();
+    if (done.status().code() != Code::kAborted || !may_wait) return done;
+    Pause(Milliseconds(500), offsite.deadline.stop);
+  }
+}
+
+int RunCopyBetween(Console& console, const BackupOffsiteFlags& flags, const Offsite& offsite,
+                   CommandEnv& command) {
+  const config::ClusterConfig& cluster = *offsite.target.cluster;
+  const auto from = recovery_point::ChooseDestination(cluster, flags.from, "--from");
+  if (!from.ok()) return Fail(console, kUsage, from.error());
+  const auto to = flags.Destination(cluster);
+  if (!to.ok()) return Fail(console, kUsage, to.error());
+  if (*from == *to) {
+    return Fail(console, kUsage,
+                {Code::kInvalidArgument, "--from and --destination are the same destination",
+                 "add the new one to backup.destinations first"});
+  }
+  const bool is_preview = flags.dry_run.given();
+  const auto done = Relocate(console, offsite, **from, **to, is_preview, command);
+  if (!done.ok()) return Fail(console, kFailed, done.error());
+  const std::string what = fmt::format("{} from {} to {}", Count(done->copied, "off-site backup"),
+                                       (*from)->name, (*to)->name);
+  flags.dry_run.Report(console, flags.format.format(), "copied " + what, "copy " + what,
+                       {{"from", (*from)->name},
+                        {"destination", (*to)->name},
+                        {is_preview ? "pending" : "copied", done->copied}});
+  for (const Status& failure : done->failures) Fail(console, kFailed, failure);
+  return done->failures.empty() ? kSuccess : kFailed;
+}
+
 int RunBackupCopy(Console& console, const BackupOffsiteFlags& flags) {
   const Interruption interruption;
   CommandEnv command(console);
   const auto offsite = Prepare(flags, command, interruption);
   if (!offsite.ok()) return Fail(console, kUsage, offsite.error());
+  if (!flags.from.empty()) return RunCopyBetween(console, flags, *offsite, command);
   const config::ClusterConfig& cluster = *offsite->target.cluster;
   std::vector<const config::DestinationConfig*> chosen;
   if (flags.destination.empty()) {
@@ -271,6 +317,8 @@ Run DeclareBackupCopy(CLI::App& app) {
   auto flags = std::make_shared<BackupOffsiteFlags>();
   DeclareCommon(app, *flags, "Copy to this destination only",
                 "Count the backups that would be copied");
+  app.add_option("--from", flags->from, "Also copy the backups that only this destination has")
+      ->type_name("NAME");
   app.footer(
       "Uploads and verifies any backups that the destinations are missing. The daemon does\n"
       "this automatically after each backup.");

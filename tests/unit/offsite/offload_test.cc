@@ -7,6 +7,7 @@
 #include "exporter/backup/compress.h"
 #include "exporter/backup/local_forms.h"
 #include "exporter/base/text.h"
+#include "exporter/offsite/relocate.h"
 #include "tests/unit/offsite/copies.h"
 #include "tests/unit/support/process.h"
 #include "tests/unit/support/thorough.h"
@@ -181,6 +182,73 @@ TEST_F(OffloadTest, ANewDestinationGetsTheBackupsThatHaveALocalFile) {
   ASSERT_TRUE(Copy().ok());
   EXPECT_EQ(Known(), Ids{old_.id});
   EXPECT_EQ(testing::Sha256Hex(*posix_.ReadAll(dir_ / "second" / old_.file, 1 << 24)), old_.sha256);
+}
+
+class RelocateTest : public OffloadTest {
+ protected:
+  // Leaves an offloaded backup and a pinned copy without a local backup at the old destination.
+  void SetUp() override {
+    OffloadTest::SetUp();
+    ASSERT_TRUE(Offload().ok());
+    pinned_ = Store(0);
+    const auto pin = backup::Hold::Of(backup::PinKind::kOperator, clock_.Now(), {}, "audit");
+    KeepLast(10);
+    ASSERT_TRUE(Copy().ok());
+    ASSERT_TRUE(backup::Pin(posix_, source_.directory, pinned_.id, pin).ok());
+    ASSERT_TRUE(Copy().ok());
+    RemoveLocal(pinned_);
+    from_ = destination_;
+    destination_.name = "new";
+    destination_.remote = (dir_ / "new").string();
+    KeepLast(1);
+    ASSERT_TRUE(Copy().ok());
+  }
+  Result<Relocated> Relocate(bool is_preview = false) {
+    return RelocateCopies(source_, from_, destination_, is_preview, MakeContext(), Patience());
+  }
+  std::vector<std::string> Stranded() {
+    config::BackupConfig config;
+    config.directory = source_.directory;
+    config.destinations = {destination_};
+    return DescribeStranded(config, posix_);
+  }
+
+  backup::Manifest pinned_;
+  config::DestinationConfig from_;
+};
+
+TEST_F(RelocateTest, TakesEveryBackupAndItsPinAlong) {
+  EXPECT_EQ(Relocate(true)->copied, 2U);
+  EXPECT_EQ(Stranded().size(), 1U);
+  const auto done = Relocate();
+  ASSERT_TRUE(done.ok()) << done.status().message();
+  EXPECT_EQ(done->copied, 2U);
+  EXPECT_TRUE(done->failures.empty());
+  EXPECT_EQ(Relocate()->copied, 0U);
+  EXPECT_TRUE(Stranded().empty());
+
+  std::filesystem::remove_all(dir_ / "far");
+  std::filesystem::remove_all(source_.directory / backup::kCopiesName);
+  ReportRemovedDestinations(source_, {destination_}, MakeContext().env);
+  EXPECT_EQ(State(), "off-site");
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_TRUE(Fetch(old_.id).ok());
+  EXPECT_TRUE(Fetch(pinned_.id).ok());
+}
+
+TEST_F(RelocateTest, ReportsADamagedCopyAndDoesNotSpreadIt) {
+  FlipByte(copy_);
+  const auto done = Relocate();
+  EXPECT_EQ(done->copied, 1U);
+  EXPECT_EQ(done->failures.size(), 1U);
+  EXPECT_FALSE(std::filesystem::exists(dir_ / "new" / copy_.filename()));
+  EXPECT_EQ(Stranded().size(), 1U);
+}
+
+TEST_F(RelocateTest, NeverPutsAPlainCopyWhereCopiesAreEncrypted) {
+  destination_.age_recipients = {"age1unused"};
+  EXPECT_EQ(Relocate()->failures.size(), 2U);
+  EXPECT_FALSE(std::filesystem::exists(dir_ / "new" / copy_.filename()));
 }
 
 TEST_F(OffloadTest, FetchRepairsADamagedCompressedBackup) {
