@@ -36,16 +36,15 @@ Status CheckQuarantine(const Request& request, const Location& found) {
   if (manifest.quarantined.empty()) return {};
   const std::string cause =
       "backup " + manifest.id + " is in quarantine (" + ToSingleLine(manifest.quarantined) + ")";
-  std::string text;
-  if (request.is_for_restore) {
-    if (request.destination.empty() && found.has_destinations && manifest.failed_drill()) {
-      text += "add --destination NAME to restore its copy; ";
-    }
-    text += "to restore this backup anyway, specify its file instead of its ID: ";
-  } else {
-    text += "to use this backup anyway, specify its file: ";
+  Remedy remedy = (request.is_for_restore
+                       ? "to restore this backup anyway, specify its file instead of its ID: "
+                       : "to use this backup anyway, specify its file: ") +
+                  found.path.string();
+  if (request.is_for_restore && request.destination.empty() && found.has_destinations &&
+      manifest.failed_drill()) {
+    remedy = found.AdviseFetch(manifest.id).Then("; ").Then(remedy);
   }
-  return {Code::kFailedPrecondition, cause, text + found.path.string()};
+  return {Code::kFailedPrecondition, cause, remedy};
 }
 
 // A restore keeps the backup, as `backup fetch` does. Other commands use a scratch directory.
@@ -76,8 +75,9 @@ Result<backup::Manifest> ProvideBackup(const Request& request, const Env& env, L
   if (!request.destination.empty()) return FetchCopy(request, env, found);
   if (!request.is_for_restore) return FindBackupAndWarn(found.catalogue, request.source, env);
   auto manifest = FindBackup(env.files, found.catalogue, request.source, env.clock.Now());
-  if (manifest.status().code() == Code::kDataLoss) return found.WithRemedy(manifest.error());
-  return manifest;
+  if (manifest.status().code() != Code::kDataLoss) return manifest;
+  found.name = request.source;
+  return found.WithRemedy(manifest.error());
 }
 
 // The daemon needs some seconds to store up to which time the archive is complete.
@@ -145,6 +145,11 @@ Status LocateBackup(const Request& request, const Env& env, Location& found) {
   WARDEN_ASSIGN_OR_RETURN(ActAsOwner acting, EnterCatalogue(env.files, found.catalogue));
   found.acting = std::make_shared<ActAsOwner>(std::move(acting));
   found.has_destinations = !request.cluster->backup->destinations.empty();
+  if (std::ranges::any_of(request.cluster->backup->destinations,
+                          &config::DestinationConfig::encrypts)) {
+    const Files::Path& identity = request.fetch.identity_file;
+    found.fetch_flags = {"--identity", identity.empty() ? "recovery.key" : identity.string()};
+  }
   WARDEN_RETURN_IF_ERROR(SearchCatalog(request, LocateState, env, found));
   if (found.name.empty()) found.name = found.manifest->id;
   found.lineage = backup::Lineage::Load(env.files, found.catalogue)
@@ -255,10 +260,18 @@ void NoteRisks(const Findings& remarks, ProgressSink& progress) {
   }
 }
 
+Remedy Location::AdviseFetch(const std::string& id) const {
+  Invocation fetch{"backup fetch", {id}};
+  fetch.arguments.insert(fetch.arguments.end(), fetch_flags.begin(), fetch_flags.end());
+  return {"to replace it with its off-site copy, run ", std::move(fetch)};
+}
+
 Status Location::WithRemedy(const Status& fault) const {
   if (!is_backup) return fault;
-  const Remedy fetch = has_destinations ? "add --destination NAME to fetch its copy, or " : "";
-  return fault.AndRemedy(fetch.Then({"choose another backup from ", {"backup list"}}));
+  Status advised = fault.AndRemedy({"choose another backup from ", {"backup list"}});
+  // An assembled state has no copy.
+  if (!has_destinations || assembled) return advised;
+  return advised.AndRemedy(AdviseFetch(manifest ? manifest->id : name));
 }
 
 Result<backup::Timeline> Location::LoadTimeline(std::uint64_t cluster_id, const Env& env) const {

@@ -73,6 +73,7 @@ struct Location {
   bool is_backup = false;  // the source is an id or "latest"
   bool is_latest = false;
   bool has_destinations = false;
+  std::vector<std::string> fetch_flags = {};  // what `backup fetch` needs besides the ID
   std::string destination = {};  // that the search has chosen, if the request names none
   // The backups that only destinations have, and the states outside the location being searched.
   std::vector<backup::Manifest> copies = {};
@@ -98,6 +99,8 @@ struct Location {
   // Of the file that was fetched or assembled last, for snapshot::VerifyOptions::known.
   std::shared_ptr<snapshot::Verification> verified = std::make_shared<snapshot::Verification>();
 
+  // The command that replaces a damaged backup with its copy.
+  Remedy AdviseFetch(const std::string& id) const;
   // Adds to the error about a damaged backup how another backup can be restored.
   Status WithRemedy(const Status& fault) const;
   // Like backup::Timeline::Load for `catalogue`, but includes `copies`.

@@ -46,9 +46,7 @@ void RemarkOnCatalogue(const backup::Listing& listing, const recovery_point::Loc
     const bool can_fetch = each.may_have_good_copy && source.has_destinations;
     remarks.push_back(
         PlanRisk("backup", "backup " + each.id + " is newer, but " + each.fault +
-                               (can_fetch ? "; to restore its copy, specify its ID instead of "
-                                            "\"latest\", and add --destination NAME"
-                                          : "")));
+                               (can_fetch ? "; " + source.AdviseFetch(each.id).Format() : "")));
   }
 }
 

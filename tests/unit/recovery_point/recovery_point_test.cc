@@ -50,7 +50,7 @@ TEST_F(OpenTest, OpensABackupInQuarantineOnlyByItsFile) {
         OpenInCluster({.source = backup.id, .is_for_restore = is_for_restore}).status();
     EXPECT_EQ(refused.code(), Code::kFailedPrecondition);
     EXPECT_TRUE(refused.message().ends_with(PathOf(backup).string())) << refused.message();
-    EXPECT_EQ(Contains(refused.message(), "--destination NAME"), is_for_restore);
+    EXPECT_EQ(Contains(refused.message(), "backup fetch " + backup.id), is_for_restore);
   }
   EXPECT_TRUE(OpenInCluster({.source = PathOf(backup).string()}).ok());
 }

@@ -44,7 +44,7 @@ TEST_F(PlannerTest, APlanWarnsOfANewerBackupThatIsDamaged) {
   const backup::Manifest newest = Store(2);
   ASSERT_TRUE(Copy().ok());
   EXPECT_EQ(RisksOf("latest"), "");
-  const std::string remedy = "--destination NAME";
+  const std::string remedy = "backup fetch " + newest.id;
   const auto expect_risk = [&](const std::string& reason) {
     const std::string risks = RisksOf("latest");
     EXPECT_TRUE(testing::HasParts(risks, {newest.id, reason}));
@@ -78,7 +78,7 @@ TEST_F(PlannerTest, APlanWarnsOfANewerCopyThatWasNotUsed) {
 
 TEST_F(PlannerTest, ErrorsAboutADamagedBackupNameTheCopyOnlyIfThereCanBeOne) {
   const backup::Manifest backup = Store(1);
-  const std::string remedy = "--destination NAME";
+  const std::string remedy = "backup fetch " + backup.id;
   const auto damage = [&](int how) {
     if (how == 0) Truncate(backup);
     if (how == 1) std::filesystem::remove(source_.directory / backup.file);
