@@ -50,6 +50,16 @@ Findings CheckRepository(const config::ClusterConfig& cluster,
         Severity::kWarning, "the copies there are signed with another key",
         "to restore them on this host, append that key to " + source.manifest_key_file.string()));
   }
+  // Until the next upload, the index still describes the previous location.
+  const std::string before =
+      offsite::DestinationStore(files, source.directory, destination.name).State().remote;
+  if (!before.empty() && before != destination.remote) {
+    checks.push_back(finding(
+        Severity::kWarning, "the location has changed, and the older backups stay at " + before,
+        Remedy("to take them along, add that location as the destination \"old\" and run ",
+               {"backup copy", {"--from", "old", "--destination", destination.name}})));
+    return checks;
+  }
   const Result<offsite::CopyInspection> inspection =
       offsite::InspectCopies(source, destination, {.bytes_max = 0}, files, deadline);
   if (!inspection.ok() && !offsite::IsRefused(inspection.error())) {
