@@ -49,7 +49,9 @@ Result<std::set<std::string>> FindExpired(const Housekeeper::Context& context,
 
 Result<std::set<std::string>> FindKeptOnlyAsBases(const Housekeeper::Context& context,
                                                   Summary summary) {
-  const auto is_base_pin = [](const Hold& pin) { return pin.kind == PinKind::kArchiveBase; };
+  const auto is_base_pin = [&](const Hold& pin) {
+    return pin.kind == PinKind::kArchiveBase && pin.IsActive(context.now);
+  };
   std::set<std::string> bases;
   for (Brief& backup : summary.backups) {
     if (std::erase_if(backup.holds, is_base_pin) > 0) bases.insert(backup.id);

@@ -319,7 +319,10 @@ PolicyCheck::Options PolicyCheck::ListOptions() const {
 Ids PolicyCheck::FindDueAtDestination() const {
   if (config_.destinations.empty()) return {};
   StoredBackups good = scene_.inventory.Scan();
-  std::erase_if(good, [](const auto& each) { return !each.second.is_good(); });
+  // The copy of an offloaded backup counts toward no rule.
+  std::erase_if(good, [](const auto& each) {
+    return !each.second.is_good() || each.second.local_bytes == 0;
+  });
   return FindRetained(good, *config_.destinations.front().retention, scene_.clock.Now());
 }
 

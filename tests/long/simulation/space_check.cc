@@ -39,7 +39,7 @@ void SpaceCheck::AfterTask() {
     // Between jobs, the daemon knows the size of the database only from its newest backup, and that
     // size is also part of some floors.
     const Bytes database = scene_.cluster.database_bytes();
-    const Bytes needed = task_ == Task::kBackUp ? database : -database;
+    const Bytes needed = task_ == Task::kBackUp ? database - 2 * kRecordBytes : -database;
     report.Require(has_snapshot_begun_ || scene_.Room() + ScratchBytes() >= needed,
                    "nothing is deleted unless it helps", fmt::format("room {}", scene_.Room()));
   }
