@@ -93,11 +93,12 @@ void DataCheck::CheckBackups(Task task) {
   const config::RetentionConfig& retention = *scene_.host.config().retention;
   const WallTime now = scene_.clock.Now();
   const StoredBackups& backups = scene_.inventory.Scan();
-  // The keeper has had its turn since the deletion reached the archive.
+  // The keeper has had its turn since the deletion reached the archive. A chain begins with a
+  // revision that was written before it, so that one does not count.
   if (const archive::Recorded archived = scene_.host.archived();
       unnoticed_ && task == Task::kKeepArchive &&
-      unnoticed_->daemon_starts == scene_.host.starts() && archived.after < unnoticed_->revision &&
-      unnoticed_->revision <= archived.received) {
+      unnoticed_->daemon_starts == scene_.host.starts() &&
+      archived.after + 1 < unnoticed_->revision && unnoticed_->revision <= archived.received) {
     NoticeDeletion("the archive sees");
   }
   for (const auto& [id, stored] : backups) {

@@ -50,7 +50,7 @@ void PolicyCheck::BeforeTask(Task task) {
   task_ = task;
   task_started_ = scene_.clock.Now();
   bucket_failures_ = scene_.bucket.failures();
-  has_given_up_history_ = false;
+  has_given_up_history_ = has_removed_ = false;
   if (task == Task::kStart) trusted_offset_ = scene_.ClockOffset();
   if (futile_at_ && disk_.available() > *futile_at_) futile_at_.reset();
 }
@@ -117,6 +117,7 @@ void PolicyCheck::CheckOffload(const std::string& id) {
 }
 
 void PolicyCheck::NoteRemoval(const std::string& id) {
+  has_removed_ = true;
   if (disk_.FreesSpace(config_.directory / (id + ".db")) ||
       disk_.FreesSpace(config_.directory / (id + ".db.zst"))) {
     return;
@@ -225,7 +226,10 @@ void PolicyCheck::CheckRefusal(Bytes scratch_bytes) {
     if (!reason.empty() && thinnable > 0) report.Count("room: none, because of " + reason);
     if (reason.empty() && removable > 0) report.Count("room: none, because it would not help");
   }
-  report.Require(removable < missing, "a backup is refused only if a rule demands it",
+  // The pins and markers of the steps can use up the last bytes of the room that they have made.
+  const bool is_near_miss = has_removed_ && missing < 3 * kRecordBytes;
+  report.Require(removable < missing || is_near_miss,
+                 "a backup is refused only if a rule demands it",
                  fmt::format("missing {}, removable {}: {}", missing, removable,
                              Join(scene_.host.last_job().notes, "; ")));
 }

@@ -73,6 +73,7 @@ class PolicyCheck {
   int bucket_failures_ = 0;       // before this task
   Nanoseconds trusted_offset_{};  // of the wall clock, at the last backup or start
   bool has_given_up_history_ = false;
+  bool has_removed_ = false;  // a backup's file, in this task
   std::map<std::string, ThinnedBackup> thinned_;
   // The free space when history was given up for nothing, until there is more than that.
   std::optional<Bytes> futile_at_;
