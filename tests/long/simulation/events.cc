@@ -171,13 +171,17 @@ void Year::Wipe() {
     const auto newest = std::find_if(backups.rbegin(), backups.rend(),
                                      [](const auto& each) { return each.second.is_good(); });
     if (newest != backups.rend() && newest->second.manifest.cluster_id != cluster_.id()) {
-      Operate(*replica, [this](Disk& disk, const Files::Path& directory) {
-        // The date stays, because a later one would also vouch for the wipe.
-        const backup::Lineage lineage = *backup::Lineage::Load(disk, directory);
-        backup::RestoredCluster adopted = *std::ranges::find(lineage.restores(), cluster_.id(),
-                                                             &backup::RestoredCluster::cluster_id);
-        adopted.revision = 0;
-        return backup::AddRestored(disk, directory, adopted);
+      // It names the same origin as the restore did, and so replaces that record.
+      const backup::Lineage lineage =
+          *backup::Lineage::Load(replica->host.disk(), replica->host.directory());
+      const std::uint64_t from =
+          std::ranges::find(lineage.restores(), cluster_.id(), &backup::RestoredCluster::cluster_id)
+              ->from;
+      replica->troubles.Tolerate("an adoption");
+      Operate(*replica, [&](Disk& disk, const Files::Path& directory) {
+        return backup::AddRestored(
+            disk, directory,
+            {.cluster_id = cluster_.id(), .from = from, .plan_id = {}, .at = clock_.Now()});
       });
     }
     replica->data_check.NoteWipe();
