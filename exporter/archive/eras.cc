@@ -58,7 +58,12 @@ Eras Eras::Find(const ArchiveListing& listing, const SegmentReader& read) {
     const bool begins_era = std::any_of(listing.chains.begin(), later, [&](const Chain& earlier) {
       return eras.Of(earlier) == eras.Of(*later) && HasOtherHistory(listing, read, earlier, *later);
     });
-    if (begins_era) begins.push_back(later->begun());
+    if (begins_era) {
+      // If the clock went back, the abandoned chain seems to end after this one begins. That second
+      // boundary would separate this chain from all its later backups.
+      std::erase_if(begins, [&](WallTime begin) { return begin > later->begun(); });
+      begins.push_back(later->begun());
+    }
     if (!later->is_abandoned) continue;
     // The restore was at some time after the cluster was last seen with this history. Several
     // etcd-wardens have seen it for the last time at different times.

@@ -32,5 +32,23 @@ TEST(HasOtherHistory, FindsAClusterThatHasComeBackBelowTheArchiveAtADestination)
       << "a second writer whose clock is ahead";
 }
 
+TEST(Eras, AChainKeepsItsLaterBackupsIfTheClockWentBackBeforeAWipe) {
+  const auto read = [](const SegmentFile&) -> Result<Segment> {
+    return Status(Code::kNotFound, "the chains have no segments");
+  };
+  Chain wiped = MakeFetchedChain("20260101T100000000Z-00000001", 231);
+  Chain current = MakeFetchedChain("20260101T110000000Z-00000002", 1);
+  wiped.fetched_from = current.fetched_from = "";
+  wiped.is_abandoned = true;
+  wiped.covered = current.begun() + std::chrono::hours(3);
+  ArchiveListing listing;
+  listing.chains = {wiped, current};
+
+  const Eras eras = Eras::Find(listing, read);
+  EXPECT_NE(eras.Of(wiped), eras.Of(current));
+  EXPECT_EQ(eras.At(1, wiped.covered + std::chrono::days(1)), eras.Of(current));
+  EXPECT_FALSE(eras.IsAbandoned(eras.Of(current)));
+}
+
 }  // namespace
 }  // namespace warden::archive
