@@ -189,7 +189,7 @@ warden_module(backup
   LAYER stores
   USES base config diagnosis disk etcd kubernetes metrics mvcc snapshot
   SOURCES brief.cc catalogue.cc changes.cc client.cc engine.cc events.cc id_part.cc jobs.cc lineage.cc
-          alert_incidents.cc engine_maintenance.cc housekeeper.cc projection.cc reclaim_plan.cc
+          alert_incidents.cc engine_maintenance.cc engine_space.cc housekeeper.cc projection.cc reclaim_plan.cc
           divergence.cc loss_record.cc manifest.cc manifest_proof.cc marks.cc origins.cc preflight.cc
           prune.cc quarantine.cc queue.cc render.cc resources.cc restore_record.cc transitions.cc reliance.cc
           retention.cc revision_marks.cc save.cc schedule.cc schedule_store.cc summary.cc summary_cache.cc
