@@ -184,13 +184,13 @@ function(c, w, p)
       severity: 'warning',
       'for': '1m',
       // A full disk is reported right away. Low space must last, because drills use some temporarily.
+      // Giving up history is reported for an hour, even if that has made enough room.
       expr: w.min(|||
         %(free)s and (
           %(full)s == 1
           # Or too few backups fit. The low watermark includes room for 3.
           or (max_over_time(etcdwarden_backup_store_free_bytes[%(window)s]) - %(low)s)
           / %(size)s + 3 < %(backups)s
-          # Or history was given up to make room.
           or time() - %(thinned)s < 3600
         )
       ||| % {

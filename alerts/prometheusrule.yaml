@@ -554,7 +554,6 @@ spec:
             # Or too few backups fit. The low watermark includes room for 3.
             or (max_over_time(etcdwarden_backup_store_free_bytes[14m]) - last_over_time(etcdwarden_backup_store_low_bytes[3m]))
             / last_over_time(etcdwarden_backup_last_success_size_bytes[3m]) + 3 < 3 # threshold: backups
-            # Or history was given up to make room.
             or time() - last_over_time(etcdwarden_backup_store_thinned_timestamp_seconds[3m]) < 3600
           )
         )
