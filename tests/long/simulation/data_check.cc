@@ -147,7 +147,8 @@ void DataCheck::CheckNewBackup() {
   const StoredBackups& backups = scene_.inventory.Scan();
   const bool is_ready = std::ranges::any_of(ids, [&](const std::string& id) {
     const auto found = backups.find(id);
-    return found != backups.end() && found->second.is_plain &&
+    // A quarantined snapshot is compressed right away.
+    return found != backups.end() && (found->second.is_plain || !found->second.is_good()) &&
            found->second.state == scene_.cluster.state();
   });
   scene_.report.Require(is_ready, "a new backup is a plain file with the current keys", ids.back());
