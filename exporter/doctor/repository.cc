@@ -57,7 +57,7 @@ Findings CheckRepository(const config::ClusterConfig& cluster,
     checks.push_back(finding(
         Severity::kWarning, "the location has changed, and the older backups stay at " + before,
         Remedy("to take them along, add that location as the destination \"old\" and run ",
-               {"backup copy", {"--from", "old", "--destination", destination.name}})));
+               {"backup copy", {"--from-destination", "old", "--destination", destination.name}})));
     return checks;
   }
   const Result<offsite::CopyInspection> inspection =

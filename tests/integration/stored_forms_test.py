@@ -229,7 +229,7 @@ class StoredForms(ServiceTest):
         self.use_destinations(new)
         self.assertEqual(1, self.count_stranded())
         self.use_destinations(self.far, new)
-        self.cli("backup copy", "--from=far", "--destination=new")
+        self.cli("backup copy", "--from-destination=far", "--destination=new")
         self.use_destinations(new)
         self.assertEqual(0, self.count_stranded())
         shutil.rmtree(self.directory / "far")

@@ -105,14 +105,15 @@ Result<offsite::Relocated> Relocate(Console& console, const Offsite& offsite,
 int RunCopyBetween(Console& console, const BackupOffsiteFlags& flags, const Offsite& offsite,
                    CommandEnv& command) {
   const config::ClusterConfig& cluster = *offsite.target.cluster;
-  const auto from = recovery_point::ChooseDestination(cluster, flags.from, "--from");
+  const auto from = recovery_point::ChooseDestination(cluster, flags.from, "--from-destination");
   if (!from.ok()) return Fail(console, kUsage, from.error());
   const auto to = flags.Destination(cluster);
   if (!to.ok()) return Fail(console, kUsage, to.error());
   if (*from == *to) {
-    return Fail(console, kUsage,
-                {Code::kInvalidArgument, "--from and --destination are the same destination",
-                 "add the new one to backup.destinations first"});
+    return Fail(
+        console, kUsage,
+        {Code::kInvalidArgument, "--from-destination and --destination are the same destination",
+         "add the new one to backup.destinations first"});
   }
   const bool is_preview = flags.dry_run.given();
   const auto done = Relocate(console, offsite, **from, **to, is_preview, command);
@@ -317,7 +318,8 @@ Run DeclareBackupCopy(CLI::App& app) {
   auto flags = std::make_shared<BackupOffsiteFlags>();
   DeclareCommon(app, *flags, "Copy to this destination only",
                 "Count the backups that would be copied");
-  app.add_option("--from", flags->from, "Also copy the backups that only this destination has")
+  app.add_option("--from-destination", flags->from,
+                 "Also copy the backups that only this destination has")
       ->type_name("NAME");
   app.footer(
       "Uploads and verifies any backups that the destinations are missing. The daemon does\n"
