@@ -138,6 +138,7 @@ struct Column {
   std::size_t index = 0;  // in the rows
   std::size_t width = 0;
   bool has_sentences = false;
+  bool has_times = false;
 };
 
 std::size_t TotalWidth(const std::vector<Column>& columns) {
@@ -154,6 +155,7 @@ std::vector<Column> MeasureColumns(const Table& table) {
       column.has_sentences = column.has_sentences || std::ranges::count(row[i], ' ') > 1;
     }
     if (column.width == 0 && i > 0) continue;
+    column.has_times = ParseTime(table.rows.front()[i]).ok();
     column.width = std::max(column.width, Width(table.header[i]));
     columns.push_back(column);
   }
@@ -225,8 +227,10 @@ std::string FormatColumns(Table table, std::size_t columns) {
   }
   std::vector<std::size_t> below;
   while (shown.size() > 1 && !Fits(shown, columns)) {
-    const auto widest =
-        std::ranges::max_element(shown.begin() + 1, shown.end(), {}, &Column::width);
+    // A time is wide, but it is what tells the rows apart, so it is the last to move.
+    const auto widest = std::ranges::max_element(
+        shown.begin() + 1, shown.end(), {},
+        [](const Column& each) { return std::pair(!each.has_times, each.width); });
     below.push_back(widest->index);
     shown.erase(widest);
   }

@@ -64,6 +64,12 @@ TEST(FormatColumns, LeavesOutEmptyColumnsAndThenOptionalOnes) {
   EXPECT_EQ(FormatColumns({.header = {"NAME"}, .rows = {}}, 40), "");
 }
 
+TEST(FormatColumns, KeepsATimeInItsRow) {
+  const std::string time = "2027-01-03T04:14:11.772Z";
+  EXPECT_EQ(FormatColumns({{"ID", "TAKEN", "PINNED"}, {{"a1", time, "before the upgrade"}}}, 40),
+            "ID  TAKEN\na1  " + time + "\n  pinned: before the upgrade\n");
+}
+
 TEST(FormatColumns, CutsNoCell) {
   const std::string key = "/registry/deployments/shop/web";
   EXPECT_EQ(FormatColumns({{"REVISION", "KEY", "CHANGE"}, {{"7", key, "deleted"}}}, 40),
