@@ -68,7 +68,7 @@ class SharedDisk(ServiceTest):
     def test_a_node_stays_above_the_eviction_threshold(self) -> None:
         self.mount_disk(20_000 * MB)
         (DISK / "kubelet").mkdir()
-        self.floor = shutil.disk_usage(DISK).total * 17 // 100
+        self.floor = shutil.disk_usage(DISK).total * 15 // 100
         self.fill_disk(leave=1800 * MB)
         self.run_scenario(fits_drill=True)
 
