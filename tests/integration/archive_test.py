@@ -251,6 +251,7 @@ class Losses(ArchiveTest):
         config = self.configure(self.cluster)
         warden = self.serve(config)
         self.wait_for_base(warden)
+        self.wait_until_covered(warden, time.time())  # the window begins after the base
         snapshot = self.directory / "snapshot.db"
         self.write("kept", 100)
         self.cluster.etcdctl("snapshot", "save", str(snapshot))
@@ -330,6 +331,7 @@ class LostMachine(ArchiveTest, RestoreTest):
         )
         warden = self.serve(config)
         self.wait_for_base(warden)
+        self.wait_until_covered(warden, time.time())  # the window begins after the base
         gateway = Gateway(self.cluster, self.cluster.members[0])
         lease = gateway.grant_lease(3_600)
         for number in range(50):
@@ -374,6 +376,7 @@ class LostMachine(ArchiveTest, RestoreTest):
         )
         warden = self.serve(config)
         self.wait_for_base(warden)
+        self.wait_until_covered(warden, time.time())  # the window begins after the base
         self.cluster.etcdctl("put", "previewed", "1")
         _, revision = read_all(self.cluster)
         moment = datetime.now(UTC)
