@@ -16,6 +16,7 @@ local text = import 'text.libsonnet';
     import 'backups.libsonnet',
     import 'archive.libsonnet',
     import 'drills.libsonnet',
+    import 'recovery.libsonnet',
     import 'exporter.libsonnet',
     import 'native.libsonnet',
   ] + (if c.allAlerts then [import 'all-alerts.libsonnet'] else []),

@@ -589,6 +589,14 @@ groups:
       summary: the newest backup of etcd cluster {{ $labels.etcd_cluster }} is verified only to level {{ $value }}
       description: Backups below level 2 have not had every page and record verified.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupVerificationWeak.md
+  - alert: EtcdRecoveryCheckFailed
+    expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdRecoveryCheckFailed"}
+    for: 30m
+    labels: {severity: warning}
+    annotations:
+      summary: 'etcd cluster {{ $labels.etcd_cluster }} may not be recoverable: the {{ $labels.cause }} check has failed'
+      description: Backups are stored, but a recovery from them may fail. Run `etcd-warden status` for the cause and the next step.
+      runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRecoveryCheckFailed.md
 - name: etcd-warden-certificates
   rules:
   - record: etcd_cluster_use:etcdwarden_certificate_expiry_seconds:min

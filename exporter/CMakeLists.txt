@@ -297,9 +297,11 @@ warden_module(recover
 
 warden_module(health
   LAYER findings
-  USES archive backup base collector config diagnosis disk drill etcd host_files machine metrics mvcc offsite snapshot upkeep
+  USES archive backup base collector config diagnosis disk drill etcd host_files kubernetes machine metrics mvcc offsite snapshot
+       upkeep
   SOURCES assess.cc assess_backups.cc backup_sample.cc checkup.cc cluster.cc data_watch.cc disk_reader.cc facts.cc
-          backup_problems.cc incident_store.cc overview.cc)
+          backup_problems.cc incident_store.cc key_record.cc overview.cc recoverability.cc recovery_checks.cc
+          recovery_report.cc)
 
 warden_module(http
   LAYER faces
@@ -318,7 +320,7 @@ warden_module(page
   LAYER faces
   USES backup base diagnosis etcd health
   SOURCES assets.cc backups.cc changes.cc cluster.cc document.cc events.cc history.cc html.cc incidents.cc json.cc
-          marks.cc members.cc overview.cc page.cc timeline.cc)
+          marks.cc members.cc overview.cc page.cc recovery.cc timeline.cc)
 # Its files become one source.
 set(page_assets ${CMAKE_CURRENT_BINARY_DIR}/page_assets.cc)
 add_custom_command(
@@ -360,7 +362,7 @@ warden_module(doctor
   LAYER faces
   USES archive backup base config datadir diagnosis disk drill etcd health host_files http machine manual offsite snapshot upkeep workload
   SOURCES allowed_fields.cc allowed_logs.cc bundle.cc tarball.cc
-          data_disk.cc disk_budget.cc disk_floor.cc
+          data_disk.cc disk_budget.cc disk_floor.cc recovery_key.cc
           access.cc backups.cc certificates.cc cluster.cc credentials.cc daemon.cc examine.cc installed_service.cc
           destinations.cc directory_access.cc down_members.cc host_problems.cc
           maintenance.cc members.cc repository.cc running_daemon.cc setup.cc snippets.cc

@@ -1,6 +1,7 @@
 // What every configuration of this process shares: it lives from start to exit, over all reloads.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <deque>
 #include <memory>
@@ -75,6 +76,7 @@ struct Common {
   // under.
   Mutex decision_mutex;
   RecentAlerts recent_alerts;
+  std::atomic<bool> has_failed_reload = false;
   Permits scrapes;  // and everything else that asks etcd for a request
   Permits drills;   // a drill may use what memory and disk it needs
   SpaceTurn space_turn{drills};

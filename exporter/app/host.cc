@@ -124,6 +124,7 @@ Status Host::ReloadInTurn() {
   Status done = ReloadAlone();
   const Env& env = common_.env;
   common_.instruments.ConfigLoaded(done.ok(), env.clock.Now());
+  common_.has_failed_reload = !done.ok();
   if (!done.ok()) {
     env.log.Log(LogLevel::kError,
                 "cannot reload the configuration; the old configuration stays in use",

@@ -24,6 +24,9 @@ health::Cluster Assess(ClusterRuntime& cluster, const collector::Observed& obser
   health::Cluster assessed = health::AssessEtcd(facts);
   health::AddTimeline(assessed, cluster.monitor->timeline());
   if (backups) health::AddBackups(assessed, *backups);
+  health::AddRecovery(assessed,
+                      backups ? AssessRecovery(runtime, cluster, *backups, &facts.subject.verdict)
+                              : health::AssessWithoutBackups());
   if (cluster.archiver) assessed.changes = cluster.archiver->Recent();
   for (const upkeep::LocalMember& member : facts.local_members) {
     if (!member.founds_cluster) continue;

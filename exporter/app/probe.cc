@@ -44,6 +44,10 @@ http::Response Answer(Runtime& runtime, ClusterRuntime& cluster, const Deadline&
   metrics::Page page;
   const collector::Subject subject = RenderCluster(page, runtime, cluster, observed, budget);
   RenderAtRisk(page, cluster, observed, RenderBackups(page, runtime.env(), cluster, backups[0]));
+  if (backups[0]) {
+    health::RenderRecoverability(page, cluster.config.name,
+                                 AssessRecovery(runtime, cluster, *backups[0], &subject.verdict));
+  }
   if (!debug) return PageResponse(page);
   const std::string account = DescribeObservation(subject);
   return {.code = 200, .body = account + "\nMetrics:\n" + page.Text()};

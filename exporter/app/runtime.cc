@@ -51,6 +51,20 @@ std::shared_ptr<offsite::Copier> MakeCopier(const config::ClusterConfig& config,
   return copier;
 }
 
+// Key files can be replaced without a reload, so the check is repeated.
+void StartKeyCheck(ClusterRuntime& cluster, const Env& env, const std::stop_token& stop) {
+  const auto round = [&config = cluster.config, env](const std::stop_token& own) -> Nanoseconds {
+    const Status checked =
+        health::RefreshKeyRecord(env.files, *config.backup, env.WithStop(own).After(Seconds(60)));
+    if (!checked.ok() && !own.stop_requested()) {
+      env.log.Log(LogLevel::kWarn, "cannot check the backup keys",
+                  {{"etcd_cluster", config.name}, {"error", checked}});
+    }
+    return std::chrono::hours(1);
+  };
+  cluster.key_check.Start(stop, {.round = round});
+}
+
 }  // namespace
 
 ClusterRuntime::ClusterRuntime(config::ClusterConfig its_config,
@@ -271,6 +285,7 @@ void Runtime::Start(const Runtime* previous) {
       cluster->worker->Start(stop_token());
     }
     if (is_new && cluster->copier) cluster->copier->Start(stop_token());
+    if (is_new && cluster->copier) StartKeyCheck(*cluster, env(), stop_token());
     if (is_new) cluster->files_keeper.Start(stop_token());
     if (!is_new || !cluster->archiver) continue;
     // Only one works in a catalogue.

@@ -67,6 +67,7 @@ struct ClusterRuntime {
   EndpointLog endpoint_log;
   const std::unique_ptr<health::DiskReader> disk;  // null without a backup section
   host_files::Keeper files_keeper;
+  Background key_check;      // see health/key_record.h
   Background idle_observer;  // see idle_observer.h
 };
 
@@ -116,6 +117,7 @@ class Runtime {
   Deadline After(Nanoseconds time) const { return env().WithStop(stop_token()).After(time); }
   Mutex& decision_mutex() { return common_.decision_mutex; }
   RecentAlerts& recent_alerts() { return common_.recent_alerts; }
+  bool has_failed_reload() const { return common_.has_failed_reload; }
   LocalEtcds& local_etcds() { return common_.local_etcds; }
 
  private:

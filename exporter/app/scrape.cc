@@ -177,6 +177,17 @@ void RenderAtRisk(metrics::Page& page, const ClusterRuntime& cluster,
   if (live) backup::RenderAtRisk(page, cluster.config.name, saved->revision, *live);
 }
 
+health::Recoverability AssessRecovery(const Runtime& runtime, const ClusterRuntime& cluster,
+                                      const health::BackupFacts& backups,
+                                      const diagnosis::Verdict* verdict) {
+  return health::AssessRecovery({.config = *cluster.config.backup,
+                                 .backups = backups,
+                                 .verdict = verdict,
+                                 .daemon = runtime.has_failed_reload()
+                                               ? health::DaemonState::kReloadFailed
+                                               : health::DaemonState::kRunning});
+}
+
 void RenderSelf(metrics::Page& page, const Self& self) {
   page.Gauge("webhook_enabled", "1 if the webhook is configured.", self.has_webhook ? 1 : 0, {});
   page.Gauge("webhook_queue_depth", "Queued backups that have not started.",
@@ -197,16 +208,23 @@ metrics::Page Scrape(Runtime& runtime, const Selection& selection, Milliseconds 
     }
   }
   // The disk is read while the clusters answer.
-  std::vector<std::optional<SavedState>> saved(runtime.clusters().size());
-  if (selection.backups) {
-    const auto facts = ReadBackups(runtime, budget);
-    for (std::size_t i = 0; i < saved.size(); ++i) {
-      saved[i] = RenderBackups(page, runtime.env(), *runtime.clusters()[i], facts[i]);
-    }
+  std::vector<std::optional<health::BackupFacts>> facts(runtime.clusters().size());
+  if (selection.backups) facts = ReadBackups(runtime, budget);
+  std::vector<std::optional<SavedState>> saved(facts.size());
+  for (std::size_t i = 0; i < facts.size(); ++i) {
+    saved[i] = RenderBackups(page, runtime.env(), *runtime.clusters()[i], facts[i]);
   }
-  for (std::size_t i = 0; i < observed.size(); ++i) {
-    RenderCluster(page, runtime, *runtime.clusters()[i], observed[i], budget);
-    RenderAtRisk(page, *runtime.clusters()[i], observed[i], saved[i]);
+  for (std::size_t i = 0; i < facts.size(); ++i) {
+    ClusterRuntime& cluster = *runtime.clusters()[i];
+    std::optional<diagnosis::Verdict> verdict;
+    if (selection.clusters) {
+      verdict = RenderCluster(page, runtime, cluster, observed[i], budget).verdict;
+      RenderAtRisk(page, cluster, observed[i], saved[i]);
+    }
+    if (!facts[i]) continue;
+    health::RenderRecoverability(
+        page, cluster.config.name,
+        AssessRecovery(runtime, cluster, *facts[i], verdict ? &*verdict : nullptr));
   }
   if (selection.self) RenderSelf(page, ReadSelf(runtime));
   return page;

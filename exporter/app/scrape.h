@@ -9,6 +9,7 @@
 #include "exporter/app/runtime.h"
 #include "exporter/collector/observer.h"
 #include "exporter/health/facts.h"
+#include "exporter/health/recovery_checks.h"
 #include "exporter/http/server.h"
 #include "exporter/metrics/build_info.h"
 #include "exporter/metrics/instruments.h"
@@ -59,6 +60,11 @@ std::optional<SavedState> RenderBackups(metrics::Page& page, const Env& env,
 // What a restore of that would lose now; nothing if either is unknown, or the cluster is another.
 void RenderAtRisk(metrics::Page& page, const ClusterRuntime& cluster,
                   const collector::Observed& observed, const std::optional<SavedState>& saved);
+
+// `verdict` is null if the members were not queried.
+health::Recoverability AssessRecovery(const Runtime& runtime, const ClusterRuntime& cluster,
+                                      const health::BackupFacts& backups,
+                                      const diagnosis::Verdict* verdict);
 
 // What the process knows of itself. Pure, in all situations the same families.
 struct Self {

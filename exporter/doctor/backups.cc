@@ -106,11 +106,9 @@ Findings CheckBackupPolicy(const config::ClusterConfig& cluster, bool has_webhoo
   return checks;
 }
 
-Findings CheckCatalogue(const health::Sources& sources, std::uint64_t database_bytes,
-                        std::optional<std::uint64_t> quota_bytes) {
-  if (!sources.config.backup) return {};
+Findings CheckCatalogue(const health::Sources& sources, const health::BackupFacts& facts,
+                        std::uint64_t database_bytes, std::optional<std::uint64_t> quota_bytes) {
   Findings checks = {CheckDirectory(sources.config, sources.files)};
-  const health::BackupFacts facts = health::GatherBackups(sources, health::ReadDisk(sources));
   const DiskUse use{.space = {},
                     .database_bytes = database_bytes,
                     .quota_bytes = quota_bytes,

@@ -18,7 +18,8 @@ Findings CheckBackupPolicy(const config::ClusterConfig& cluster, bool has_webhoo
 
 // That the directory can be written to, by whoever runs this, and has room for a database of that
 // size; 0: unknown. And that its newest good backup is as young as it should be.
-Findings CheckCatalogue(const health::Sources& sources, std::uint64_t database_bytes,
+Findings CheckCatalogue(const health::Sources& sources, const health::BackupFacts& facts,
+                        std::uint64_t database_bytes,
                         std::optional<std::uint64_t> quota_bytes = {});
 
 // Whether there is an etcd for drills that is not older than the cluster's `version`, which may be

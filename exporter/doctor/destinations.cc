@@ -141,12 +141,7 @@ Finding CheckOneDestination(const config::BackupConfig& backup,
 
   const Milliseconds timeout = options.kit == nullptr ? options.timeout : kFirstRoundTripTime;
   const auto reached = offsite::TestRoundTrip(destination, kit, env.files, env.After(timeout));
-  if (reached.ok()) {
-    Finding check = DescribeRoundTrip(*reached, destination, options.kit != nullptr);
-    // The file belongs off this host, and is outdated after the destination has moved.
-    if (options.kit == nullptr) check.found += "; recovery.key was not checked";
-    return check;
-  }
+  if (reached.ok()) return DescribeRoundTrip(*reached, destination, options.kit != nullptr);
   const Status& failure = reached.error();
   if (failure.code() == Code::kNotFound && offsite::IsAbsent(destination, env.files)) {
     return {.severity = Severity::kWarning,
@@ -193,15 +188,21 @@ Remedy AdviseOnFailedTry(const Status& tried, const config::DestinationConfig& d
   return {};
 }
 
+config::DestinationConfig WithServiceEnvironment(config::DestinationConfig destination,
+                                                 const DestinationCheckOptions& options) {
+  destination.environment = options.environment;
+  // The caller acts as the service's user, so HOME is the one that systemd would set.
+  if (destination.environment) destination.environment->emplace("HOME", GetVariable("HOME"));
+  return destination;
+}
+
 Findings CheckDestinations(const config::ClusterConfig& cluster,
                            const DestinationCheckOptions& options, const Env& env) {
   Findings checks;
   if (!cluster.backup) return checks;
-  for (config::DestinationConfig destination : cluster.backup->destinations) {
-    const WaitNotice notice(env.progress, "the destination " + destination.name);
-    destination.environment = options.environment;
-    // The caller acts as the service's user, so HOME is the one that systemd would set.
-    if (destination.environment) destination.environment->emplace("HOME", GetVariable("HOME"));
+  for (const config::DestinationConfig& configured : cluster.backup->destinations) {
+    const WaitNotice notice(env.progress, "the destination " + configured.name);
+    const config::DestinationConfig destination = WithServiceEnvironment(configured, options);
     Finding check = CheckOneDestination(*cluster.backup, destination, options, env);
     check.subject = "destination " + destination.name;
     check.blocks_installation = true;

@@ -18,6 +18,10 @@ struct DestinationCheckOptions {
   const offsite::RecoveryKit* kit = nullptr;  // only `init` has the key file
 };
 
+// The destination as the service would use it. The caller must act as the service's user.
+config::DestinationConfig WithServiceEnvironment(config::DestinationConfig destination,
+                                                 const DestinationCheckOptions& options);
+
 Findings CheckDestinations(const config::ClusterConfig& cluster,
                            const DestinationCheckOptions& options, const Env& env);
 

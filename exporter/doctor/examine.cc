@@ -121,18 +121,68 @@ Database FindDatabase(const etcd::ClusterView& view) {
   return database;
 }
 
+// Adds the checks of the backups and the destinations, and the recovery checklist.
+void ExamineBackups(const health::Sources& sources, const etcd::ClusterView& view,
+                    const diagnosis::Verdict& verdict, health::DaemonState daemon,
+                    const ExamineOptions& options, const Env& env, Examination& result) {
+  const config::ClusterConfig& cluster = sources.config;
+  const config::BackupConfig& backup = cluster.backup.value();
+  Findings& checks = result.checks;
+  DestinationCheckOptions copies{
+      .cluster_id = etcd::MainClusterId(view), .timeout = options.timeout, .kit = options.kit};
+  if (!backup.destinations.empty() && IsInstalledConfig(options.config_file)) {
+    const auto service = IfPresent(ReadServiceEnvironment(env.files));
+    if (service.ok()) copies.environment = *service;
+    if (!service.ok()) Append(checks, Unchecked("service environment", service.error()));
+  }
+  // Root could do what the daemon cannot.
+  const Result<ActAsOwner> acting = ActAsOwner::Of(backup.directory);
+  if (!acting.ok()) Append(checks, Unchecked("permissions", acting.error()));
+  Findings key_test;
+  if (options.saved_key != nullptr)
+    key_test = {TestSavedKey(backup, *options.saved_key, copies, env)};
+
+  const Database database = FindDatabase(view);
+  std::optional<std::uint64_t> quota;
+  for (const auto& member : verdict.members) quota = std::max(quota, member.quota.bytes);
+  const health::BackupFacts facts = health::GatherBackups(sources, health::ReadDisk(sources));
+  Append(checks, CheckCatalogue(sources, facts, database.bytes, quota));
+  Append(checks, CheckUpgrade(cluster, view, env.files));
+  const Findings destinations = CheckDestinations(cluster, copies, env);
+  // The "copies" lines come from the cache, which the destination may have just contradicted.
+  if (WorstOf(destinations) >= Severity::kWarning) {
+    std::erase_if(checks, [](const Finding& check) {
+      return check.subject == "copies" && check.severity == Severity::kOk;
+    });
+  }
+  Append(checks, destinations);
+  Append(checks, key_test);
+  Append(checks, CheckDrills(cluster, database.version, env.After(options.timeout)));
+  if (options.kit != nullptr) return;  // during `init`, nothing has run yet
+
+  health::RecoveryEvidence evidence{
+      .config = backup, .backups = facts, .verdict = &verdict, .daemon = daemon};
+  for (const Finding& each : destinations)
+    evidence.tests.emplace_back(health::CheckId::kOffsite, each);
+  for (const Finding& each : key_test) evidence.tests.emplace_back(health::CheckId::kKey, each);
+  result.recovery = health::AssessRecovery(evidence);
+  Findings reported = checks;
+  reported.push_back({.alert = "EtcdWardenDown"});  // by ExamineDaemon()
+  Append(checks, health::ListFailedChecks(*result.recovery, reported));
+}
+
 }  // namespace
 
-Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
-                        Milliseconds timeout, const Files::Path& config_file, const Env& env,
-                        const offsite::RecoveryKit* kit) {
+Examination ExamineCluster(const config::ClusterConfig& cluster, const ExamineOptions& options,
+                           const Env& env) {
+  const Milliseconds timeout = options.timeout;
   const std::unique_ptr<etcd::Cluster> etcd =
       etcd::MakeCluster(etcd::OptionsOf(cluster), env.clock);
   const auto in_time = [&] { return env.After(timeout); };
   std::optional<WaitNotice> notice(std::in_place, env.progress, "the etcd members");
   CredentialUse use;
-  health::Checkup checkup(cluster, AskForReadings(config_file, cluster, use), env.files, env.clock,
-                          in_time());
+  health::Checkup checkup(cluster, AskForReadings(options.config_file, cluster, use), env.files,
+                          env.clock, in_time());
   checkup.IncludePeerCertificates();
   checkup.Begin(cluster.endpoints);
   const std::shared_ptr<etcd::Observation> observation =
@@ -168,7 +218,7 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
     Append(checks, std::move(expiry));
   Append(checks, std::move(credentials));
   Append(checks, CheckCredentialWatcher(env.files, cluster.tls, use));
-  if (facts.health.is_kine) return checks;  // it has no users, snapshots or data directory
+  if (facts.health.is_kine) return {checks};  // it has no users, snapshots or data directory
   if (cluster.auth) Append(checks, CheckLogin(facts, TryLogin(*etcd, in_time())));
   Append(checks, CheckRights(facts, TrySnapshot(*etcd, view, in_time(), timeout)));
   Append(checks, CheckClocks(facts));
@@ -179,37 +229,18 @@ Findings ExamineCluster(const config::ClusterConfig& cluster, bool has_webhook,
   Append(checks, CheckDataDisks(env.files, installed, look.members));
   Append(checks, upkeep::CheckReadiness(look, installed, env));
   Append(checks, CheckV2Keys(*etcd, view, in_time()));
-  if (cluster.name.empty()) return checks;  // by hand: nothing is configured
-  Append(checks, CheckControlPlaneFiles(cluster, view, kit != nullptr, in_time(), env));
+  if (cluster.name.empty()) return {checks};  // by hand: nothing is configured
+  Append(checks, CheckControlPlaneFiles(cluster, view, options.kit != nullptr, in_time(), env));
   notice.reset();
-  const Database database = FindDatabase(view);
-  DestinationCheckOptions copies{
-      .cluster_id = etcd::MainClusterId(view), .timeout = timeout, .kit = kit};
-  if (cluster.backup && !cluster.backup->destinations.empty() && IsInstalledConfig(config_file)) {
-    const auto service = IfPresent(ReadServiceEnvironment(env.files));
-    if (service.ok()) copies.environment = *service;
-    if (!service.ok()) Append(checks, Unchecked("service environment", service.error()));
+  Append(checks, CheckBackupPolicy(cluster, options.has_webhook));
+  Examination result{std::move(checks)};
+  if (cluster.backup) {
+    ExamineBackups(sources, view, verdict, checkup.daemon_state(), options, env, result);
+  } else {
+    result.recovery = health::AssessWithoutBackups();
   }
-  // Root could do what the daemon cannot.
-  const Result<ActAsOwner> acting =
-      cluster.backup ? ActAsOwner::Of(cluster.backup->directory) : Status(Code::kNotFound, "");
-  if (cluster.backup && !acting.ok()) Append(checks, Unchecked("permissions", acting.error()));
-  Append(checks, CheckBackupPolicy(cluster, has_webhook));
-  std::optional<std::uint64_t> quota;
-  for (const auto& member : verdict.members) quota = std::max(quota, member.quota.bytes);
-  Append(checks, CheckCatalogue(sources, database.bytes, quota));
-  Append(checks, CheckUpgrade(cluster, view, env.files));
-  const Findings destinations = CheckDestinations(cluster, copies, env);
-  // The "copies" lines come from the cache, which the destination may have just contradicted.
-  if (WorstOf(destinations) >= Severity::kWarning) {
-    std::erase_if(checks, [](const Finding& check) {
-      return check.subject == "copies" && check.severity == Severity::kOk;
-    });
-  }
-  Append(checks, destinations);
-  Append(checks, CheckDrills(cluster, database.version, in_time()));
-  for (Finding& check : checks) check.cluster = cluster.name;
-  return checks;
+  for (Finding& check : result.checks) check.cluster = cluster.name;
+  return result;
 }
 
 }  // namespace warden::doctor

@@ -6,6 +6,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/health/assess.h"
+#include "exporter/health/recovery_checks.h"
 #include "exporter/health/thresholds.h"
 
 namespace warden::health {
@@ -89,8 +90,7 @@ void AddListing(Cluster& cluster, const BackupFacts& facts) {
   const std::optional<WallTime> elsewhere = LastSavedElsewhere(catalogue.jobs, catalogue.now);
   if (elsewhere > backups.saved) backups.saved_elsewhere = elsewhere;
   const std::optional<WallTime> newest = std::max(backups.saved, elsewhere);
-  const Seconds age_max = catalogue.objective.value_or(
-      catalogue.due ? std::chrono::ceil<Seconds>(catalogue.now - *catalogue.due) : kBackupAgeMax);
+  const Seconds age_max = BackupAgeLimit(catalogue);
   if (!newest) {
     AddFinding(cluster, Severity::kError, "the cluster has no backup", "EtcdBackupMissing");
   } else if (catalogue.now - *newest > age_max) {
@@ -270,6 +270,19 @@ void AddBackups(Cluster& cluster, const BackupFacts& facts) {
   AddDestinations(cluster, facts);
   AddArchive(cluster, facts);
   AddDrills(cluster, facts);
+}
+
+Seconds BackupAgeLimit(const backup::Subject& catalog) {
+  return catalog.objective.value_or(
+      catalog.due ? std::chrono::ceil<Seconds>(catalog.now - *catalog.due) : kBackupAgeMax);
+}
+
+void AddRecovery(Cluster& cluster, Recoverability recovery) {
+  for (Finding& finding : ListFailedChecks(recovery, cluster.findings)) {
+    finding.subject = kBackups;
+    cluster.findings.push_back(std::move(finding));
+  }
+  cluster.recovery = std::move(recovery);
 }
 
 void Sort(std::vector<Cluster>& clusters) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/backup/catalogue.h"
 #include "exporter/backup/inconsistent_members.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
@@ -98,10 +99,29 @@ diagnosis::Trends Checkup::AwaitOwnReadings(const etcd::ClusterView& view) {
   return monitor_->history();
 }
 
+DaemonState Checkup::JudgeDaemon(const Status& response) const {
+  if (response.ok()) return DaemonState::kRunning;
+  if (response.code() == Code::kDeadlineExceeded) return DaemonState::kHung;
+  if (response.code() != Code::kNotFound || !config_.backup) return DaemonState::kUnknown;
+  // A daemon in a container, or with another path to the configuration, has no socket here.
+  const auto is_locked = std::make_shared<bool>(false);
+  const auto read = [is_locked, files = &files_,
+                     lock = config_.backup->directory / backup::kLockName]() -> Status {
+    WARDEN_ASSIGN_OR_RETURN(const auto locked, IfPresent(files->IsLocked(lock)));
+    *is_locked = locked.value_or(false);
+    return {};
+  };
+  const Deadline soon{.at = SystemClock().Steady() + kLossRecordPatience, .stop = {}};
+  const Status is_read = offsite::AccessShare(config_.backup->directory, read, soon);
+  return is_read.ok() && !*is_locked ? DaemonState::kStopped : DaemonState::kUnknown;
+}
+
 Result<diagnosis::SharedReadings> Checkup::AwaitDaemon(const etcd::ClusterView& view) {
-  WARDEN_ASSIGN_OR_RETURN(const Json json, daemon_.get());
+  const Result<Json> json = daemon_.get();
+  daemon_state_ = JudgeDaemon(json.status());
+  WARDEN_RETURN_IF_ERROR(json.status());
   WARDEN_ASSIGN_OR_RETURN(diagnosis::SharedReadings shared,
-                          ReadRecord<diagnosis::SharedReadings>(ParsedJson(json))
+                          ReadRecord<diagnosis::SharedReadings>(ParsedJson(*json))
                               .WithContext("the daemon's response cannot be read"));
   if (shared.cluster_id && etcd::MainClusterId(view, shared.cluster_id) != shared.cluster_id) {
     return Status(Code::kFailedPrecondition,
@@ -198,6 +218,7 @@ diagnosis::Verdict Checkup::Finish(const etcd::ClusterView& view) {
   const auto loss = ReadLoss(evidence);
   if (!loss.ok() && (daemon.ok() || loss.error().Is(kAccessDenied))) {
     unchecked.push_back(DescribeUnchecked("data", diagnosis::kLossUnknown, loss.error()));
+    unchecked.back().cause = Cause::kDataUnknown;
   } else if (!loss.ok() || loss->has_value()) {
     evidence.loss = loss;
   }

@@ -13,6 +13,7 @@
 
 #include "exporter/diagnosis/shared_readings.h"
 #include "exporter/health/facts.h"
+#include "exporter/health/recovery_checks.h"
 
 namespace warden::health {
 
@@ -37,11 +38,14 @@ class Checkup {
   // Waits for the daemon and the metrics, and returns the verdict. Sources that could not be used
   // are listed in Verdict::unchecked. Call it once.
   diagnosis::Verdict Finish(const etcd::ClusterView& view);
+  // Valid after Finish().
+  DaemonState daemon_state() const { return daemon_state_; }
 
  private:
   void ReadRepeatedly(const config::Endpoint& endpoint);
   diagnosis::Trends AwaitOwnReadings(const etcd::ClusterView& view);
   Result<diagnosis::SharedReadings> AwaitDaemon(const etcd::ClusterView& view);
+  DaemonState JudgeDaemon(const Status& response) const;
   void ConfirmRevisionGaps(const etcd::ClusterView& view, std::optional<std::uint64_t> cluster_id,
                            diagnosis::RevisionGaps& gaps) const;
   Result<std::vector<std::uint64_t>> ReadMismatched(const etcd::ClusterView& view) const;
@@ -55,6 +59,7 @@ class Checkup {
   TaskPool pool_;
   const std::shared_ptr<collector::Monitor> monitor_;
   std::future<Result<Json>> daemon_;
+  DaemonState daemon_state_ = DaemonState::kUnknown;
   std::atomic<bool> is_observed_ = false;
   std::set<std::string> begun_;
   std::vector<std::jthread> readers_;

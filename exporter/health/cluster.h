@@ -21,6 +21,7 @@
 #include "exporter/drill/render.h"
 #include "exporter/etcd/quota.h"
 #include "exporter/etcd/view.h"
+#include "exporter/health/recoverability.h"
 #include "exporter/offsite/render.h"
 
 namespace warden::health {
@@ -104,6 +105,7 @@ struct Cluster {
   std::optional<Backups> backups;                      // nullopt: no section `backup`
   std::optional<archive::RecentChanges> changes = {};  // only a daemon with an archive has them
   std::optional<etcd::MaintenanceWindow> maintenance = {};
+  std::optional<Recoverability> recovery = {};
 
   // Whether something is wrong with it that belongs to the subject.
   bool NeedsAttention(std::string_view subject) const;

@@ -10,6 +10,8 @@
 #include "exporter/backup/schedule.h"
 #include "exporter/disk/reservation.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/host_files/protection.h"
+#include "exporter/offsite/mounted.h"
 
 namespace warden::health {
 namespace {
@@ -65,6 +67,25 @@ std::vector<offsite::DestinationSubject> GatherDestinations(const Sources& sourc
         sources.copier->destinations().at(i)->CountPending(listing, subjects[i].copies);
   }
   return subjects;
+}
+
+ProtectionFacts ReadProtection(const Sources& sources,
+                               const std::vector<offsite::DestinationSubject>& destinations) {
+  const config::BackupConfig& backup = *sources.config.backup;
+  ProtectionFacts facts{
+      .files = host_files::CheckProtection(sources.config, sources.files, sources.clock.Now())};
+  if (destinations.empty()) return facts;
+  facts.keys = {KeysInUse::Read(backup), LoadKeyRecord(sources.files, backup)};
+  for (const offsite::DestinationSubject& each : destinations) {
+    const std::string& mount_point = each.state.mount_point;
+    if (mount_point.empty()) continue;
+    config::DestinationConfig own;
+    own.remote = backup.directory.string();
+    const Result<std::string> own_mount_point = offsite::MountPointOf(own, sources.files);
+    if (mount_point == "/" || !own_mount_point.ok() || mount_point == *own_mount_point)
+      facts.local_destinations.push_back(each.name);
+  }
+  return facts;
 }
 
 drill::DrillHistory::Receipts LoadDrills(const Sources& sources) {
@@ -193,6 +214,7 @@ DiskFacts ReadDisk(const Sources& sources) {
   }
   disk.destinations = GatherDestinations(sources, disk.listing, disk.unchecked);
   disk.drills = LoadDrills(sources);
+  disk.protection = ReadProtection(sources, disk.destinations);
   return disk;
 }
 
@@ -204,7 +226,8 @@ BackupFacts GatherBackups(const Sources& sources, DiskFacts disk) {
                                   .due = backup::LatestDue(backup.schedules, now),
                                   .now = now},
                     .drill_plan = PlanOfDrills(sources),
-                    .unchecked = std::move(disk.unchecked)};
+                    .unchecked = std::move(disk.unchecked),
+                    .protection = std::move(disk.protection)};
   KeepOrList(LoadJobs(sources), facts.catalogue.jobs, "backups", facts.unchecked);
   facts.unreadable = std::move(disk.unreadable);
   facts.catalogue.listing = std::move(disk.listing);

@@ -24,6 +24,7 @@
 #include "exporter/drill/worker.h"
 #include "exporter/health/data_watch.h"
 #include "exporter/health/incident_store.h"
+#include "exporter/health/key_record.h"
 #include "exporter/machine/installed.h"
 #include "exporter/offsite/copier.h"
 #include "exporter/offsite/render.h"
@@ -71,6 +72,18 @@ diagnosis::BackupContents ReadBackupContents(
     const config::ClusterConfig& config, Files& files, WallTime now,
     const std::function<backup::SummaryPtr()>& last_backups = {});
 
+struct KeyFacts {
+  Result<KeysInUse> in_use = Status(Code::kUnavailable, "the backup directory does not respond");
+  Result<std::optional<KeyRecord>> record = std::optional<KeyRecord>();
+};
+
+// What only the recovery checks need.
+struct ProtectionFacts {
+  KeyFacts keys = {};
+  Findings files = {};                               // from host_files::CheckProtection()
+  std::vector<std::string> local_destinations = {};  // on the root or the backup file system
+};
+
 struct BackupFacts {
   backup::Subject catalogue;
   Status unreadable;  // why `catalogue` has no listing
@@ -79,6 +92,7 @@ struct BackupFacts {
   drill::DrillHistory::Receipts drills;
   std::optional<drill::DrillPlan> drill_plan;
   Findings unchecked = {};  // the other records that could not be read
+  ProtectionFacts protection = {};
 };
 
 // The part of the facts that is on the disk.
@@ -90,6 +104,7 @@ struct DiskFacts {
   std::vector<offsite::DestinationSubject> destinations = {};
   drill::DrillHistory::Receipts drills = {};
   Findings unchecked = {};
+  ProtectionFacts protection = {};
 
   // Nothing is known, for this reason.
   static DiskFacts Unknown(const Status& cause);

@@ -6,23 +6,12 @@
 #include <string>
 
 #include "exporter/archive/shared.h"
-#include "exporter/base/act_as_owner.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/health/assess.h"
-#include "exporter/host_files/protection.h"
 
 namespace warden::health {
 namespace {
-
-std::string DescribeLastDrill(const drill::DrillReceipt* last, WallTime now) {
-  if (last == nullptr) return "no restore test has run yet";
-  if (last->is_files_only())
-    return "the last drill verified the files " + Relative(last->finished, now) +
-           ", but found no etcd binary";
-  return std::string("the last drill ") + (last->succeeded ? "succeeded " : "failed ") +
-         Relative(last->finished, now);
-}
 
 std::string SubjectOf(const Finding& finding) {
   if (finding.alert.starts_with("EtcdRestoreDrill")) return "drills";
@@ -31,24 +20,9 @@ std::string SubjectOf(const Finding& finding) {
   return finding.alert.starts_with("EtcdBackupCopy") ? "copies" : "backups";
 }
 
-std::string DescribeCopies(const offsite::DestinationSubject& destination,
-                           const backup::SummaryPtr& local, WallTime now) {
-  const std::vector<backup::Brief>& copies = destination.copies->backups;
-  const bool is_behind =
-      local && local->newest_good && destination.copies->Find(local->newest_good->id) == nullptr;
-  const std::optional<WallTime> until = destination.RestorableUntil();
-  std::string recovery = until ? "recoverable to " + Relative(*until, now) : "no recovery point";
-  if (!destination.is_known()) recovery = "recovery point unknown (not listed)";
-  if (const std::size_t others = destination.ledger.other_hosts.size(); others > 0)
-    recovery += "; shared by " + Count(others + 1, "host");
-  return fmt::format("{}: {}, latest {}; {}{}", destination.name, Count(copies.size(), "backup"),
-                     Relative(destination.NewestCopy().value_or(copies.front().created), now),
-                     recovery, is_behind ? "; the newest backup has not been uploaded" : "");
-}
-
 // Extends this host's recovery windows by what the other hosts have archived at a destination.
 archive::Kept WithSharedWindows(const archive::ArchiveSubject& subject) {
-  archive::Kept kept = *subject.standing.kept;
+  archive::Kept kept = subject.standing.kept.value_or(archive::Kept());
   if (kept.spans.empty()) return kept;
   std::vector<archive::SharedWindow> windows;
   for (const auto& [name, copied] : subject.copies) {
@@ -75,7 +49,31 @@ std::optional<WallTime> FindLatestSharedCopy(const BackupFacts& facts) {
   return latest;
 }
 
-Finding DescribeArchive(const archive::Kept& kept, WallTime now) {
+}  // namespace
+
+Remedy AdviseWithRunbook(const Finding& finding) {
+  if (finding.alert.empty()) return finding.advice;
+  const std::string separator = finding.advice.empty() ? "" : "; ";
+  return finding.advice.Then(separator + "see the runbook for " + finding.alert);
+}
+
+std::string DescribeCopies(const offsite::DestinationSubject& destination,
+                           const backup::SummaryPtr& local, WallTime now) {
+  const std::vector<backup::Brief>& copies = destination.copies->backups;
+  const bool is_behind =
+      local && local->newest_good && destination.copies->Find(local->newest_good->id) == nullptr;
+  const std::optional<WallTime> until = destination.RestorableUntil();
+  std::string recovery = until ? "recoverable to " + Relative(*until, now) : "no recovery point";
+  if (!destination.is_known()) recovery = "recovery point unknown (not listed)";
+  if (const std::size_t others = destination.ledger.other_hosts.size(); others > 0)
+    recovery += "; shared by " + Count(others + 1, "host");
+  return fmt::format("{}: {}, latest {}; {}{}", destination.name, Count(copies.size(), "backup"),
+                     Relative(destination.NewestCopy().value_or(copies.front().created), now),
+                     recovery, is_behind ? "; the newest backup has not been uploaded" : "");
+}
+
+Finding DescribeArchive(const archive::ArchiveSubject& subject, WallTime now) {
+  const archive::Kept kept = WithSharedWindows(subject);
   if (kept.spans.empty()) {
     return {.severity = Severity::kWarning,
             .subject = "archive",
@@ -95,25 +93,43 @@ Finding DescribeArchive(const archive::Kept& kept, WallTime now) {
   return check;
 }
 
-}  // namespace
+bool HasNoBackupYet(const BackupFacts& facts) {
+  if (facts.unreadable.code() == Code::kNotFound) return true;
+  const backup::SummaryPtr& listing = facts.catalogue.listing;
+  return listing && listing->backups.empty() && listing->strangers.empty() &&
+         std::ranges::none_of(facts.catalogue.jobs, &backup::Job::done_by_another_warden);
+}
 
-Remedy AdviseWithRunbook(const Finding& finding) {
-  if (finding.alert.empty()) return finding.advice;
-  const std::string separator = finding.advice.empty() ? "" : "; ";
-  return finding.advice.Then(separator + "see the runbook for " + finding.alert);
+LatestBackup DescribeLatestBackup(const BackupFacts& facts, const Backups& backups) {
+  const WallTime now = facts.catalogue.now;
+  const std::string count = Count(backups.backups().size(), "backup");
+  if (const auto shared = FindLatestSharedCopy(facts);
+      shared && shared >= backups.saved_elsewhere) {
+    const WallTime latest = std::max(*shared, backups.saved.value_or(*shared));
+    return {{.subject = "backups",
+             .found = fmt::format("{} on this host; the latest of any host was taken {}", count,
+                                  Relative(latest, now))},
+            latest};
+  }
+  const std::string when = Relative(std::max(backups.saved, backups.saved_elsewhere).value(), now);
+  if (!backups.saved_elsewhere)
+    return {{.subject = "backups", .found = count + ", latest " + when}, backups.saved};
+  const bool has_none = backups.backups().empty();
+  return {{.severity = has_none ? Severity::kNote : Severity::kOk,
+           .subject = "backups",
+           .found = count + " on this host; another instance reports taking the backup due " + when,
+           .advice = has_none ? "check on the other host that this backup exists" : ""},
+          backups.saved};
 }
 
 Findings CheckNewest(const BackupFacts& facts, const std::string& cluster) {
   const backup::SummaryPtr& listing = facts.catalogue.listing;
-  const bool is_new = facts.unreadable.code() == Code::kNotFound;
-  const bool is_empty = listing && listing->backups.empty() && listing->strangers.empty();
-  const bool is_shared =
-      std::ranges::any_of(facts.catalogue.jobs, &backup::Job::done_by_another_warden);
-  if (is_new || (is_empty && !is_shared)) {
+  if (HasNoBackupYet(facts)) {
     return {{.severity = Severity::kWarning,
              .subject = "backups",
-             .found = "no backup has been taken yet",
-             .advice = Remedy("take one: ", {"backup take", {"--cluster", cluster}})}};
+             .found = kNoBackupYet,
+             .advice = Remedy("take one: ", {"backup take", {"--cluster", cluster}}),
+             .alert = "EtcdBackupMissing"}};
   }
   Cluster assessed;
   AddBackups(assessed, facts);
@@ -124,83 +140,18 @@ Findings CheckNewest(const BackupFacts& facts, const std::string& cluster) {
     checks.push_back({.severity = finding.severity,
                       .subject = SubjectOf(finding),
                       .found = finding.found,
-                      .advice = AdviseWithRunbook(finding)});
+                      .advice = AdviseWithRunbook(finding),
+                      .alert = finding.alert});
   }
   for (const offsite::DestinationSubject& each : facts.destinations) {
     if (each.copies->backups.empty()) continue;
     checks.push_back(
         {.subject = "copies", .found = DescribeCopies(each, listing, facts.catalogue.now)});
   }
-  if (facts.archive)
-    checks.push_back(DescribeArchive(WithSharedWindows(*facts.archive), facts.catalogue.now));
+  if (facts.archive) checks.push_back(DescribeArchive(*facts.archive, facts.catalogue.now));
   if (std::ranges::find(checks, "backups", &Finding::subject) != checks.end()) return checks;
-  const Backups& backups = *assessed.backups;
-  const std::string when =
-      Relative(std::max(backups.saved, backups.saved_elsewhere).value(), facts.catalogue.now);
-  if (const auto shared = FindLatestSharedCopy(facts);
-      shared && shared >= backups.saved_elsewhere) {
-    const WallTime latest = *std::max(shared, backups.saved);
-    checks.push_back({.subject = "backups",
-                      .found = Count(backups.backups().size(), "backup") +
-                               " on this host; the latest of any host was taken " +
-                               Relative(latest, facts.catalogue.now)});
-    return checks;
-  }
-  if (backups.saved_elsewhere) {
-    checks.push_back(
-        {.severity = backups.backups().empty() ? Severity::kNote : Severity::kOk,
-         .subject = "backups",
-         .found = Count(backups.backups().size(), "backup") +
-                  " on this host; another instance reports taking the backup due " + when,
-         .advice =
-             backups.backups().empty() ? "check on the other host that this backup exists" : ""});
-    return checks;
-  }
-  checks.push_back({.subject = "backups",
-                    .found = Count(backups.backups().size(), "backup") + ", latest " + when});
+  checks.push_back(DescribeLatestBackup(facts, *assessed.backups).finding);
   return checks;
-}
-
-Findings SummarizeBackups(const Sources& sources) {
-  const config::BackupConfig& config = *sources.config.backup;
-  const Result<ActAsOwner> acting = ActAsOwner::Of(config.directory);
-  if (!acting.ok()) {
-    return {
-        {.severity = Severity::kUnknown, .subject = "backups", .found = acting.error().message()}};
-  }
-  const BackupFacts facts = GatherBackups(sources, ReadDisk(sources));
-  Findings checks = CheckNewest(facts, sources.config.name);
-  const bool is_known = facts.unreadable.ok() || facts.unreadable.code() == Code::kNotFound;
-  if (!is_known) return checks;
-  Cluster assessed;
-  AddBackups(assessed, facts);
-  const WallTime now = facts.catalogue.now;
-  Findings lines;
-  const auto add = [&](const std::string& subject, const std::vector<std::string>& plain) {
-    const std::size_t before = lines.size();
-    std::ranges::copy_if(checks, std::back_inserter(lines),
-                         [&](const Finding& each) { return each.subject == subject; });
-    if (lines.size() > before) return;
-    for (const std::string& text : plain) lines.push_back({.subject = subject, .found = text});
-  };
-  add("backups", {});
-  add("archive", {config.archive ? "no recovery point yet" : "disabled"});
-  add("copies", {});
-  // Once there is a backup, CheckNewest describes each destination that has copies.
-  const bool are_described = std::ranges::count(checks, "copies", &Finding::subject) > 0;
-  for (const auto& each : facts.destinations) {
-    const std::size_t count = each.copies->backups.size();
-    if (are_described && (count > 0 || !each.state.error.empty())) continue;
-    lines.push_back({.subject = "copies",
-                     .found = count == 0 ? each.name + ": no uploads recorded"
-                                         : each.name + ": " + Count(count, "backup")});
-  }
-  if (facts.destinations.empty()) add("copies", {"no destination is configured"});
-  add("drills",
-      {DescribeLastDrill(assessed.backups ? assessed.backups->LastDrill() : nullptr, now)});
-  std::ranges::move(host_files::CheckProtection(sources.config, sources.files, now),
-                    std::back_inserter(lines));
-  return lines;
 }
 
 }  // namespace warden::health

@@ -1,9 +1,10 @@
-// The summary of backups, archive, off-site copies and drills that `status` and `doctor` print. The
-// problems themselves are detected by AddBackups() in assess.h.
+// Describes the backups, the archive and the off-site copies for `status`, `doctor` and the
+// recovery checks. The problems themselves are detected by AddBackups() in assess.h.
 #pragma once
 
 #include "exporter/base/finding.h"
 #include "exporter/config/config.h"
+#include "exporter/health/cluster.h"
 #include "exporter/health/facts.h"
 
 namespace warden::health {
@@ -14,8 +15,18 @@ Remedy AdviseWithRunbook(const Finding& finding);
 // Returns the problems with backups, archive, copies and drills, and the latest recovery points.
 Findings CheckNewest(const BackupFacts& facts, const std::string& cluster);
 
-// Reads the backup directory, which must be configured, and returns the lines for `status`. It does
-// not contact any destination.
-Findings SummarizeBackups(const Sources& sources);
+inline constexpr const char* kNoBackupYet = "no backup has been taken yet";
+bool HasNoBackupYet(const BackupFacts& facts);
+
+struct LatestBackup {
+  Finding finding;
+  std::optional<WallTime> seen;  // here or at a destination; another instance's word does not count
+};
+// There must be a backup, here or on another instance.
+LatestBackup DescribeLatestBackup(const BackupFacts& facts, const Backups& backups);
+// The destination must have a copy.
+std::string DescribeCopies(const offsite::DestinationSubject& destination,
+                           const backup::SummaryPtr& local, WallTime now);
+Finding DescribeArchive(const archive::ArchiveSubject& subject, WallTime now);
 
 }  // namespace warden::health

@@ -73,6 +73,9 @@ std::vector<std::string> FindBadRecipients(const config::DestinationConfig& dest
                                            const Deadline& deadline) {
   const Status together = CheckRecipients(PackOptionsOf(destination), deadline);
   if (together.ok()) return {};
+  // A slow host says nothing about the keys.
+  if (together.code() == Code::kDeadlineExceeded || together.code() == Code::kCancelled)
+    return {"age did not finish in time, so the recipients were not checked"};
   std::vector<std::string> bad;
   for (const std::string& recipient : destination.age_recipients) {
     const Status taken = CheckRecipients({.age_recipients = {recipient}}, deadline);

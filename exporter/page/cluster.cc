@@ -72,6 +72,7 @@ Html ClusterSection(const Cluster& cluster, const Reader& reader, bool alone) {
       alone ? Html(cluster.name) : Tag("a", {{"href", LinkTo(cluster)}}, cluster.name);
   Html html = Tag("h2", {{"id", heading}}, name + " " + StateMark(cluster)) +
               FindingList(cluster, reader.now);
+  html += RecoveryPart(cluster, reader.now);
   if (!cluster.members.empty()) html += MembersTable(cluster, reader.now);
   if (cluster.backups) {
     html += BackupsPart(cluster, reader, alone) + JobsPart(cluster, reader.now) +

@@ -183,6 +183,7 @@ Json ToJson(const Cluster& cluster) {
                            {"compared", cluster.consistency->compared},
                            {"mismatched", cluster.consistency->mismatched}};
   }
+  if (cluster.recovery) json["recoverability"] = health::ToJson(*cluster.recovery);
   if (cluster.backups) json["backups"] = ToJson(*cluster.backups);
   return json;
 }

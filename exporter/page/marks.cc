@@ -36,15 +36,8 @@ Html Runbook(const std::string& alert, const std::string& cluster) {
 
 Html NextStep(const Finding& finding, const std::string& cluster, WallTime now) {
   const std::string step = diagnosis::FormatFirstStep(finding, cluster);
-  // Remedies put commands in backticks.
-  Html text;
-  bool is_code = false;
-  for (const std::string_view part : Split(step, '`')) {
-    text += is_code ? Tag("code", part) : Html(part);
-    is_code = !is_code;
-  }
   Html html;
-  if (!step.empty()) html += Tag("p", Tag("b", "Next step: ") + text);
+  if (!step.empty()) html += Tag("p", Tag("b", "Next step: ") + WithCode(step));
   Html footer;
   if (finding.since) footer += "Started " + RelativeTime(*finding.since, now) + ".";
   footer += Runbook(finding.alert, cluster);
@@ -56,6 +49,17 @@ Html NextStep(const Finding& finding, const std::string& cluster, WallTime now) 
 
 Html Mark(std::string_view kind, std::string_view word) {
   return Tag("span", {{"class", "mark " + std::string(kind)}}, word);
+}
+
+Html WithCode(std::string_view text) {
+  // Remedies put commands in backticks.
+  Html html;
+  bool is_code = false;
+  for (const std::string_view part : Split(text, '`')) {
+    html += is_code ? Tag("code", part) : Html(part);
+    is_code = !is_code;
+  }
+  return html;
 }
 
 Html DrillMark(const drill::DrillReceipt& drill) {

@@ -29,6 +29,8 @@ Html StateMark(State state);
 Html StateMark(const Cluster& cluster);  // not green while the cluster has notes
 Html SeverityMark(Severity severity);
 std::string_view WordOf(Severity severity);  // "critical", "warning", "note", "unknown"
+// Shows the commands in a remedy as code.
+Html WithCode(std::string_view text);
 Html FindingList(const Cluster& cluster, WallTime now);
 // <time> with the time as people say it.
 Html RelativeTime(WallTime time, WallTime now);  // "5 min ago", the other as a tool tip
@@ -72,6 +74,7 @@ Html ClusterTable(const std::vector<const Cluster*>& clusters, const Reader& rea
 // one cluster.
 Html ClusterSection(const Cluster& cluster, const Reader& reader, bool alone);
 Html IncidentsPart(const Cluster& cluster, WallTime now);
+Html RecoveryPart(const Cluster& cluster, WallTime now);  // recovery.cc
 Html MembersTable(const Cluster& cluster, WallTime now);
 Html HistoryPart(const Cluster& cluster, WallTime now);
 Html ChangesPart(const Cluster& cluster, const Reader& reader);

@@ -181,6 +181,30 @@ std::string KeyFile::Format(const std::string& name, const std::string& command,
   return text;
 }
 
+Result<doctor::SavedKey> ReadSavedKey(const Files::Path& file, const Files::Path& identity_file,
+                                      const config::ClusterConfig& cluster) {
+  if (!cluster.backup || cluster.backup->destinations.empty()) {
+    return Status(Code::kInvalidArgument,
+                  fmt::format("cluster {} has no destination to test the key with", cluster.name));
+  }
+  const std::vector<config::DestinationConfig>& all = cluster.backup->destinations;
+  WARDEN_ASSIGN_OR_RETURN(const KeyFile keys, KeyFile::Read(file));
+  doctor::SavedKey saved{.kit = {.identity_file = identity_file}, .destination = all.front().name};
+  WARDEN_ASSIGN_OR_RETURN(saved.kit.keys, DigestKeys::Read(file));
+  if (keys.destination.empty()) return saved;
+  saved.location = keys.CheckLocation(all);
+  for (const config::DestinationConfig& each : all) {
+    if (!keys.CheckLocation({each}).ok()) continue;
+    saved.destination = each.name;
+    WARDEN_ASSIGN_OR_RETURN(saved.kit.storage, keys.StorageFor(each.remote));
+    // A long CA bundle does not fit in the file, so the operator keeps it separately.
+    if (saved.kit.storage && saved.kit.storage->ca_pem.empty())
+      saved.kit.storage->settings.ca_file = each.storage.ca_file;
+    break;
+  }
+  return saved;
+}
+
 Result<std::string> MakeAgeIdentity() {
   WARDEN_ASSIGN_OR_RETURN(const std::string output, RunKeygen({"age-keygen"}, ""));
   const KeyText text = ParseKeyText(output);

@@ -9,6 +9,7 @@
 
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
+#include "exporter/doctor/recovery_key.h"
 #include "exporter/offsite/round_trip.h"
 
 namespace warden::setup {
@@ -37,6 +38,11 @@ struct KeyFile {
   std::string Format(const std::string& name, const std::string& command,
                      const std::vector<std::string>& remarks) const;
 };
+
+// Reads a key file in order to test it. `identity_file` may be empty, or the same file. Fails if
+// the cluster has no destination.
+Result<doctor::SavedKey> ReadSavedKey(const Files::Path& file, const Files::Path& identity_file,
+                                      const config::ClusterConfig& cluster);
 
 Result<std::string> MakeAgeIdentity();
 Result<std::string> RecipientOf(const std::string& age_identity);

@@ -39,6 +39,7 @@ foreach(subject auth cli copies copies_newest copies_trouble destination doctor 
 endforeach()
 warden_integration_test(divergence divergence_test.py --verbose)
 warden_integration_test(pasted_times pasted_times_test.py --verbose)
+warden_integration_test(recoverability recoverability_test.py --verbose)
 # In the words of destinations.py and copies_newest_test.py.
 warden_skips(integration.copies_newest "no S3 server is here" "no newer rclone is here")
 warden_skips(integration.snapshot_forms "no FUSE is here")

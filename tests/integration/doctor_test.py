@@ -69,6 +69,7 @@ class Complete(DoctorTest):
         checks = self.examine(GOOD, *flags)
         # Whether a database at its quota would fit depends on this host.
         self.assertIn(checks.pop("projected disk use")["severity"], ("ok", "note"))
+        self.assertEqual("note", checks.pop("recoverability")["severity"], "nas is a local disk")
         expected = {f"endpoint {endpoint}" for endpoint in self.cluster.endpoints} | {
             "members", "health", "certificates", "users", "snapshots", "clock", "backup directory",
             "room for backups", "backups", "destination nas", "drills", "webhook", "daemon",

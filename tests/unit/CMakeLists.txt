@@ -267,7 +267,8 @@ add_custom_target(model_worlds ALL DEPENDS recover_test)
 warden_test(health_test
   SOURCES health/assess_backups_test.cc health/assess_test.cc health/checkup_test.cc health/data_watch_test.cc
           health/backup_problems_test.cc health/disk_reader_test.cc health/facts_test.cc health/thresholds_test.cc
-          health/restore_record_test.cc health/transitions_test.cc
+          health/recovery_checks_test.cc health/restore_record_test.cc
+          health/transitions_test.cc
   DEPENDS warden_health warden_test_databases)
 
 warden_test(page_test

@@ -8,10 +8,12 @@
 #include <utility>
 
 #include "exporter/base/interruption.h"
+#include "exporter/base/key_source.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/command.h"
 #include "exporter/cli/flags/config_flags.h"
 #include "exporter/cli/flags/connection.h"
+#include "exporter/cli/flags/source_flags.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/cli/output/private_file.h"
 #include "exporter/cli/output/progress.h"
@@ -23,6 +25,7 @@
 #include "exporter/doctor/examine.h"
 #include "exporter/doctor/service.h"
 #include "exporter/doctor/snippets.h"
+#include "exporter/setup/key_file.h"
 #include "exporter/setup/target.h"
 
 namespace warden::cli {
@@ -33,6 +36,8 @@ struct DoctorFlags {
   FormatFlag format;
   std::string listen_address;
   std::string web_config_file;
+  std::string key_file;
+  IdentityFlag identity;
   std::string bundle;
   std::vector<std::string> bundle_logs;
 };
@@ -46,6 +51,7 @@ struct Patient {
   Status bypassed_config;  // the load error of a default file that flags have replaced
   std::vector<const config::ClusterConfig*> clusters;
   const offsite::RecoveryKit* kit = nullptr;
+  std::optional<doctor::SavedKey> saved_key;
   bool has_webhook() const { return file && (*file)->webhook.has_value(); }
 };
 
@@ -65,6 +71,27 @@ Status LoadPatient(const std::string& name, Patient& patient) {
   return {};
 }
 
+Status LoadSavedKey(const DoctorFlags& flags, Patient& patient) {
+  if (flags.key_file.empty()) return {};
+  if (!patient.file) {
+    return {Code::kInvalidArgument, "there is no configuration to test the key with",
+            "add --config.file, or run the command with sudo"};
+  }
+  if (patient.clusters.size() != 1)
+    return {Code::kInvalidArgument, "a key belongs to one cluster", "choose it with --cluster"};
+  WARDEN_ASSIGN_OR_RETURN(
+      patient.saved_key,
+      setup::ReadSavedKey(flags.key_file, flags.identity.file(), *patient.clusters.front()));
+  return {};
+}
+
+// One section of the output.
+struct DoctorPart {
+  std::string title;
+  doctor::Examination result;
+  std::string cluster = {};
+};
+
 Json CheckToJson(const Finding& check, const CommandPrinter& printer) {
   return {{"severity", SeverityName(check.severity)},
           {"cluster", check.cluster},
@@ -74,6 +101,31 @@ Json CheckToJson(const Finding& check, const CommandPrinter& printer) {
           {"cause", CauseName(check.cause)},
           {"member", check.member},
           {"since", TimeOrNull(check.since)}};
+}
+
+// The output is a list of checks, so each checklist is one more entry. Its failures have entries of
+// their own, so it does not count as a problem.
+Json DoctorToJson(const Findings& all, const std::vector<DoctorPart>& parts,
+                  const CommandPrinter& printer) {
+  Json json = ChecksToJson(all, printer);
+  for (const DoctorPart& part : parts) {
+    if (!part.result.recovery) continue;
+    const health::Recoverability& recovery = *part.result.recovery;
+    const bool is_verified = recovery.state() == health::CheckState::kVerified;
+    json.push_back(CheckToJson({.severity = is_verified ? Severity::kOk : Severity::kNote,
+                                .subject = "recoverability",
+                                .found = recovery.Headline(),
+                                .cluster = part.cluster},
+                               printer));
+    json.back()["recoverability"] = health::ToJson(recovery, printer);
+  }
+  return json;
+}
+
+void PrintChecklist(Console& console, const DoctorPart& part) {
+  // CheckBackupPolicy already notes that a cluster has no backups.
+  if (part.result.recovery && !part.result.recovery->is_uniform())
+    console.out << FormatRecoveryScreen(*part.result.recovery, {}, console);
 }
 
 // What is wrong stands out, and its remedy is below it.
@@ -122,11 +174,11 @@ int ExitCodeOf(const Findings& checks) {
 // `show` gets the checks of each part as soon as they are made.
 Findings ExaminePatient(const Patient& patient, const doctor::DaemonSetup& daemon,
                         Milliseconds timeout, const Env& env,
-                        const std::function<void(const std::string&, const Findings&)>& show) {
+                        const std::function<void(const DoctorPart&)>& show) {
   Findings all;
-  const auto add = [&](const std::string& title, Findings checks) {
-    show(title, checks);
-    std::ranges::move(checks, std::back_inserter(all));
+  const auto add = [&](DoctorPart part) {
+    show(part);
+    std::ranges::move(part.result.checks, std::back_inserter(all));
   };
   Findings values;
   if (patient.file)
@@ -141,14 +193,19 @@ Findings ExaminePatient(const Patient& patient, const doctor::DaemonSetup& daemo
          .found = "the configuration cannot be loaded: " + patient.bypassed_config.cause(),
          .advice = is_denied ? "run the command with sudo" : patient.bypassed_config.remedy()});
   }
-  if (!values.empty()) add("configuration", std::move(values));
+  if (!values.empty()) add({"configuration", {std::move(values)}});
+  const doctor::ExamineOptions options{
+      .has_webhook = patient.has_webhook(),
+      .timeout = timeout,
+      .config_file = patient.config_file,
+      .kit = patient.kit,
+      .saved_key = patient.saved_key ? &*patient.saved_key : nullptr};
   for (const config::ClusterConfig* cluster : patient.clusters) {
     if (env.stop.stop_requested()) return all;
-    add(cluster->name.empty() ? "cluster" : "cluster " + cluster->name,
-        doctor::ExamineCluster(*cluster, patient.has_webhook(), timeout, patient.config_file, env,
-                               patient.kit));
+    add({cluster->name.empty() ? "cluster" : "cluster " + cluster->name,
+         doctor::ExamineCluster(*cluster, options, env), cluster->name});
   }
-  if (patient.file) add("this host", doctor::ExamineDaemon(**patient.file, daemon, env));
+  if (patient.file) add({"this host", {doctor::ExamineDaemon(**patient.file, daemon, env)}});
   return all;
 }
 
@@ -159,21 +216,28 @@ Result<doctor::DaemonReport> AskPatientsDaemon(const Patient& patient, const Dea
   return doctor::AskDaemon(patient.config_file, cluster, doctor::DaemonTopic::kItself, deadline);
 }
 
-void PrintDoctorScreen(Console& console, const Findings& all,
-                       std::vector<std::pair<std::string, Findings>> parts, bool has_settings) {
+void PrintDoctorScreen(Console& console, const Findings& all, std::vector<DoctorPart> parts,
+                       bool has_settings) {
   const auto is_ok = [](const Finding& check) { return check.severity == Severity::kOk; };
   const char* headline = "No problems found";
   if (ExitCodeOf(all) == kWarned) headline = "Needs attention";
   if (ExitCodeOf(all) == kFailed) headline = "Checks failed";
   console.out << headline << ": " << Summarize(all);
-  const auto skipped = std::ranges::count(all, Severity::kNotChecked, &Finding::severity);
+  auto skipped = std::ranges::count(all, Severity::kNotChecked, &Finding::severity);
+  for (const DoctorPart& part : parts) {
+    if (!part.result.recovery) continue;
+    skipped += std::ranges::count(part.result.recovery->checks, health::CheckState::kNotChecked,
+                                  &health::RecoveryCheck::state);
+  }
   if (skipped > 0) console.out << ", " << skipped << " not checked";
   console.out << ".\n";
-  for (auto& [title, checks] : parts) {
+  for (DoctorPart& part : parts) {
+    Findings& checks = part.result.checks;
     if (!console.is_verbose) std::erase_if(checks, is_ok);
-    if (checks.empty()) continue;
-    console.out << "\n" << title << "\n";
+    if (checks.empty() && !part.result.recovery) continue;
+    console.out << "\n" << part.title << "\n";
     PrintChecks(console, checks);
+    PrintChecklist(console, part);
   }
   if (console.is_verbose) return;
   console.out << "\nUse --verbose to see all checks"
@@ -207,18 +271,21 @@ int RunDoctor(Console& console, const DoctorFlags& flags) {
   patient.bypassed_config = target->config_failure;
   const Status loaded = LoadPatient(flags.connection.cluster(), patient);
   if (!loaded.ok()) return Fail(console, kUsage, loaded);
+  if (const Status read = LoadSavedKey(flags, patient); !read.ok())
+    return Fail(console, kUsage, read.WithContext("--key-file"));
   if (!patient.file) NoteUnusedConfig(console);
   const auto daemon = doctor::FindDaemonSetup(env.files, patient.config_file,
                                               AskPatientsDaemon(patient, env.After(Seconds(5))),
                                               flags.listen_address, flags.web_config_file);
   if (!daemon.ok()) return Fail(console, kUsage, daemon.error());
   const bool for_people = flags.format.format() == Format::kTable;
-  std::vector<std::pair<std::string, Findings>> parts;
-  const auto show = [&](const std::string& title, const Findings& checks) {
-    parts.emplace_back(title, checks);
+  std::vector<DoctorPart> parts;
+  const auto show = [&](const DoctorPart& part) {
+    parts.push_back(part);
     if (!for_people || console.is_screen()) return;
-    console.out << title << "\n";
-    PrintChecks(console, checks);
+    console.out << part.title << "\n";
+    PrintChecks(console, part.result.checks);
+    PrintChecklist(console, part);
     console.out.flush();  // the next cluster may take a while
   };
   const Findings all = ExaminePatient(patient, *daemon, target->timeout, env, show);
@@ -226,7 +293,8 @@ int RunDoctor(Console& console, const DoctorFlags& flags) {
   if (console.is_screen()) {
     PrintDoctorScreen(console, all, std::move(parts), patient.file.has_value());
   } else {
-    PrintLine(console, flags.format.format(), Summarize(all), ChecksToJson(all, console.printer));
+    PrintLine(console, flags.format.format(), Summarize(all),
+              DoctorToJson(all, parts, console.printer));
   }
   const bool shows_settings = for_people && (!console.is_screen() || console.is_verbose);
   if (shows_settings && patient.file) PrintSnippets(console, patient, daemon->served);
@@ -299,6 +367,13 @@ Run DeclareDoctor(CLI::App& app) {
       ->default_str(doctor::kDefaultListenAddress);
   app.add_option("--web.config.file", flags->web_config_file, "The daemon's web configuration file")
       ->type_name("FILE");
+  app.add_option("--key-file", flags->key_file,
+                 "Test this recovery.key against the keys in use and the destination")
+      ->each(PreloadKeyFile)
+      ->check([](const std::string& file) { return file.empty() ? "the file name is empty" : ""; })
+      ->type_name("FILE");
+  flags->identity.Declare(app);
+  app.get_option("--identity")->needs("--key-file");
   app.add_option("--bundle", flags->bundle,
                  "Also write a support bundle (.tar.gz) without secrets, values or key names")
       ->check([](const std::string& file) { return file.empty() ? "the file name is empty" : ""; })

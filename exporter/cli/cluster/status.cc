@@ -25,8 +25,7 @@
 #include "exporter/etcd/survey.h"
 #include "exporter/health/assess.h"
 #include "exporter/health/checkup.h"
-#include "exporter/health/overview.h"
-#include "exporter/host_files/protection.h"
+#include "exporter/health/recovery_report.h"
 #include "exporter/recover/daemon_store.h"
 
 namespace warden::cli {
@@ -158,13 +157,16 @@ struct StatusFlags {
 };
 
 void PrintMembers(Console& console, Format format, const diagnosis::Verdict& verdict,
-                  const std::vector<doctor::DownMember>& down, const etcd::ClusterView& view) {
+                  const std::vector<doctor::DownMember>& down, const etcd::ClusterView& view,
+                  const Json& recovery = {}) {
   const auto& window = view.maintenance;
   std::vector<Row> rows;
   Json json = Json::array();
   for (const diagnosis::MemberVerdict& member : verdict.members) {
     rows.push_back(ToRow(member));
     json.push_back(MemberVerdictToJson(member, verdict, console.printer));
+    // The output is a list of members, so each repeats what concerns the whole cluster.
+    if (!recovery.is_null()) json.back()["recoverability"] = recovery;
     if (window && window->member_id == member.id)
       json.back()["maintenance_until"] = FormatTime(window->until);
     for (const doctor::DownMember& each : down) {
@@ -184,49 +186,84 @@ bool IsNodeTool() {
   return !GetVariable(kCommandVariable).empty();
 }
 
-Findings DescribeBackupsOf(const setup::Target& target, const health::Sources& sources,
-                           const CommandPrinter& printer) {
+health::RecoveryReport ReportRecovery(const setup::Target& target,
+                                      const diagnosis::Verdict& verdict,
+                                      health::DaemonState daemon) {
   const config::ClusterConfig& config = target.cluster;
-  Remedy text = "not configured for this cluster";
+  health::RecoveryCheck all;
   if (IsNodeTool() && target.config_file.empty()) {
     // Only the pod knows the schedules and destinations.
-    text = Remedy(config.backup ? "used only to check for data loss"
-                                : "none in use, so data loss is not checked")
-               .Then("; for their state, run this command in the etcd-warden pod");
+    all.text = config.backup ? "used only to check for data loss"
+                             : "none in use, so data loss is not checked";
+    all.next_step = "for their state, run this command in the etcd-warden pod";
   } else if (config.backup) {
-    return health::SummarizeBackups(sources);
+    return health::ReadRecoveryReport(config, verdict, daemon);
   } else if (target.config_failure.Is(kAccessDenied)) {
-    text = Remedy(
-        "not checked, and neither is data loss: this user cannot read the configuration; run ",
-        {.command = "status", .needs_root = true, .runs_elsewhere = true});
+    all.text = "not checked, and neither is data loss: this user cannot read the configuration";
+    all.next_step =
+        Remedy("run ", {.command = "status", .needs_root = true, .runs_elsewhere = true});
   } else if (!target.config_failure.ok()) {
-    text = Remedy("not checked, and neither is data loss: the configuration cannot be loaded; run ",
-                  {.command = "check-config", .runs_elsewhere = true});
+    all.text = "not checked, and neither is data loss: the configuration cannot be loaded";
+    all.next_step = Remedy("run ", {.command = "check-config", .runs_elsewhere = true});
   } else if (config.name.empty()) {
-    text = Remedy("no configuration in use, so data loss is not checked; run ",
-                  {.command = "init", .needs_root = true}, " to set up backups");
+    all.text = "no configuration in use, so data loss is not checked";
+    all.next_step = Remedy("run ", {.command = "init", .needs_root = true}, " to set up backups");
+  } else {
+    return {health::AssessWithoutBackups()};
   }
-  return {{.subject = "backups", .found = text.Format(printer)}};
+  return {health::Recoverability::Uniform(all)};
 }
 
-void PrintScreen(Console& console, const setup::Target& target, const etcd::ClusterView& view,
-                 const diagnosis::Verdict& verdict, const Findings& credentials,
-                 const Clock& clock) {
-  const config::ClusterConfig& config = target.cluster;
+struct StatusResult {
+  const etcd::ClusterView& view;
+  const diagnosis::Verdict& verdict;
+  const std::vector<doctor::DownMember>& down;
+  const Findings& credentials;
+  health::DaemonState daemon;
+};
+
+void PrintStatus(Console& console, Format format, const setup::Target& target,
+                 const StatusResult& result, const Clock& clock) {
+  const diagnosis::Verdict& verdict = result.verdict;
   PosixFiles files;
-  collector::CertificateFiles certificates(config.tls);
+  collector::CertificateFiles certificates(target.cluster.tls);
   const auto log = MakeStderrLogger(LogLevel::kError, LogFormat::kLogfmt);
-  const health::Sources sources{
-      .config = config, .files = files, .clock = clock, .log = *log, .certificates = certificates};
-  health::EtcdFacts facts = health::GatherEtcd(sources, view, {});
+  health::EtcdFacts facts = health::GatherEtcd({.config = target.cluster,
+                                                .files = files,
+                                                .clock = clock,
+                                                .log = *log,
+                                                .certificates = certificates},
+                                               result.view, {});
   facts.subject.verdict = verdict;
-  // The disk of the backups can hang, so the members are shown first.
-  console.out << FormatClusterScreen(health::AssessEtcd(facts), verdict, facts.now, console)
-              << std::flush;
-  Findings lines = DescribeBackupsOf(target, sources, console.printer);
-  lines.insert(lines.end(), credentials.begin(), credentials.end());
-  lines.insert(lines.end(), verdict.unchecked.begin(), verdict.unchecked.end());
-  console.out << FormatBackupScreen(lines, console) << FormatRecoverHint(verdict, console);
+  const health::Cluster cluster = health::AssessEtcd(facts);
+  // The disk of the backups can be slow, so the members are shown first.
+  if (console.is_screen()) {
+    console.out << FormatClusterScreen(cluster, verdict, facts.now, console) << std::flush;
+  } else if (format != Format::kJson) {
+    PrintMembers(console, format, verdict, result.down, result.view);
+    console.out.flush();
+  }
+  health::RecoveryReport report = ReportRecovery(target, verdict, result.daemon);
+  Findings notes = result.credentials;
+  notes.insert(notes.end(), verdict.unchecked.begin(), verdict.unchecked.end());
+  if (console.is_screen()) {
+    report.others.insert(report.others.end(), notes.begin(), notes.end());
+    console.out << FormatRecoveryScreen(report.recovery, report.others, console)
+                << FormatRecoverHint(verdict, console);
+    return;
+  }
+  if (format == Format::kJson) {
+    PrintMembers(console, format, verdict, result.down, result.view,
+                 health::ToJson(report.recovery, console.printer));
+    notes.insert(notes.end(), report.others.begin(), report.others.end());
+  } else if (!target.config_file.empty() || !target.config_failure.ok()) {
+    // With flags alone, the output stays a drop-in for etcdctl's.
+    console.out << FormatClusterHeadline(cluster, verdict, facts.now) << "\n"
+                << FormatRecoveryScreen(report.recovery, report.others, console);
+  }
+  for (const Finding& each : notes) {
+    if (each.severity >= Severity::kNotChecked) Note(console, FormatFindingLine(console, each));
+  }
 }
 
 // The daemon sees only connection errors. The container engine or the API server knows the cause.
@@ -343,21 +380,8 @@ int RunStatus(Console& console, const StatusFlags& flags) {
         doctor::CheckCredentialCopies(MachineFiles(), target.cluster.tls, use, clock.Now());
     if (stop.stop_requested()) break;  // the answers were cut off
     if (flags.watches && is_terminal) console.cursor() << kClearScreen << std::flush;
-    if (console.is_screen()) {
-      PrintScreen(console, target, view, verdict, credentials, clock);
-    } else {
-      PrintMembers(console, format, verdict, down, view);
-      if (target.cluster.backup && target.cluster.backup->files) {
-        console.out.flush();  // the disk of the backups can hang
-        for (const Finding& each :
-             host_files::CheckProtection(target.cluster, MachineFiles(), clock.Now()))
-          Note(console, "control plane files: " + each.found);
-      }
-      for (const Finding& each : credentials) {
-        if (each.severity >= Severity::kNotChecked) Note(console, FormatFindingLine(console, each));
-      }
-      for (const Finding& each : verdict.unchecked) Note(console, FormatFindingLine(console, each));
-    }
+    PrintStatus(console, format, target, {view, verdict, down, credentials, checkup.daemon_state()},
+                clock);
     exit_code = verdict.IsHealthy() ? kSuccess : kFailed;
     if (WorstOf(credentials) == Severity::kError) exit_code = kFailed;
     if (flags.watches && format != Format::kJson)
@@ -379,7 +403,8 @@ Run DeclareStatus(CLI::App& app) {
   // Internal: RunStatusInDaemon passes it to the same version of this command.
   app.add_option("--stopped-members", flags->stopped_members)->group("");
   app.footer(
-      "Checks every member, using the local daemon's history if it is running.\n"
+      "Checks every member, and whether the cluster could be recovered right now. It reads the\n"
+      "daemon's records and contacts no destination.\n"
       "Exits with 1 if a member is unhealthy or cannot be checked, data may have been lost, or\n"
       "the daemon still uses an expired certificate. Use `doctor` to also fail on backup "
       "problems.");

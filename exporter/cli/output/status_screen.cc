@@ -8,15 +8,18 @@
 #include "exporter/base/visible.h"
 #include "exporter/base/wording.h"
 #include "exporter/cli/output/output.h"
+#include "exporter/health/overview.h"
 
 namespace warden::cli {
 namespace {
 
 constexpr std::size_t kLabelColumns = 10;
 
-std::string Paragraph(std::string label, const std::string& text, const Console& console) {
-  if (!label.empty()) label.resize(std::max(kLabelColumns, label.size() + 2), ' ');
-  return Wrap(label + Visible(text), console.columns) + "\n";
+std::string Paragraph(std::string label, const std::string& text, const Console& console,
+                      std::size_t label_columns = kLabelColumns) {
+  if (!label.empty()) label.resize(std::max(label_columns, label.size() + 2), ' ');
+  const std::string line = label + Visible(text);
+  return (console.is_screen() ? Wrap(line, console.columns) : line) + "\n";
 }
 
 std::string WithAdvice(const std::string& label, const std::string& text, const Finding& finding,
@@ -92,6 +95,17 @@ std::string_view DescribeImpact(health::State state, const diagnosis::Verdict& v
   return state == health::State::kOk ? "is healthy" : "is degraded";
 }
 
+// Most texts already give the time of their evidence.
+std::string DescribeCheck(const health::RecoveryCheck& check, WallTime now,
+                          const Console& console) {
+  const std::string state = check.state == health::CheckState::kFailed
+                                ? fmt::format("FAILED ({})", diagnosis::LevelName(check.severity))
+                                : std::string(health::CheckStateLabel(check.state));
+  const bool has_time = check.evidence && console.is_verbose;
+  return fmt::format("{}: {}{}", state, ToSingleLine(check.text, 2000),
+                     has_time ? " (as of " + Relative(*check.evidence, now) + ")" : "");
+}
+
 }  // namespace
 
 std::string StateOf(const diagnosis::MemberVerdict& member) {
@@ -104,15 +118,20 @@ std::string StateOf(const diagnosis::MemberVerdict& member) {
   return member.warnings.empty() ? "ok" : "WARNING";
 }
 
-std::string FormatClusterScreen(const health::Cluster& cluster, const diagnosis::Verdict& verdict,
-                                WallTime now, const Console& console) {
+std::string FormatClusterHeadline(const health::Cluster& cluster, const diagnosis::Verdict& verdict,
+                                  WallTime now) {
   const std::string name = cluster.name.empty() ? "The cluster" : "Cluster " + cluster.name;
   const auto& window = cluster.maintenance;
   const bool is_planned = cluster.state == health::State::kOk && window && window->IsOpen(now);
   const std::string_view impact =
       is_planned ? "is in maintenance" : DescribeImpact(cluster.state, verdict);
-  const std::string headline = fmt::format("{} {}: {}.", name, impact, DescribeVoters(verdict));
-  std::string text = Paragraph("", headline, console);
+  return fmt::format("{} {}: {}.", name, impact, DescribeVoters(verdict));
+}
+
+std::string FormatClusterScreen(const health::Cluster& cluster, const diagnosis::Verdict& verdict,
+                                WallTime now, const Console& console) {
+  const auto& window = cluster.maintenance;
+  std::string text = Paragraph("", FormatClusterHeadline(cluster, verdict, now), console);
   if (window) text += Paragraph("planned", etcd::DescribeWindow(*window, now), console);
   for (const Finding& finding : cluster.findings) {
     const std::string began = finding.since ? " (began " + Relative(*finding.since, now) + ")" : "";
@@ -161,14 +180,37 @@ std::string FormatChecksScreen(Findings checks, const Console& console) {
   return text;
 }
 
-std::string FormatBackupScreen(const Findings& lines, const Console& console) {
+std::string FormatRecoveryScreen(const health::Recoverability& recovery, const Findings& others,
+                                 const Console& console) {
+  const auto& control_plane = recovery[health::CheckId::kControlPlane];
+  const std::size_t columns = control_plane.applies && !recovery.is_uniform()
+                                  ? health::CheckLabel(health::CheckId::kControlPlane).size() + 2
+                                  : kLabelColumns;
   std::string text = "\n";
-  for (const Finding& line : lines) {
-    const bool is_fault = line.severity >= Severity::kWarning;
-    text += WithAdvice(
-        line.subject,
-        (is_fault ? std::string(diagnosis::LevelName(line.severity)) + ": " : "") + line.found,
-        line, console);
+  const auto add = [&](std::string_view label, const std::string& line, const Remedy& step) {
+    text += Paragraph(std::string(label), line, console, columns);
+    if (!step.empty())
+      text += Paragraph(" ", "-> " + step.Format(console.printer), console, columns);
+  };
+  if (recovery.is_uniform()) {
+    add("backups", recovery.checks.front().text, recovery.checks.front().next_step);
+  } else {
+    text += Paragraph("", recovery.Headline(), console);
+    for (const health::CheckId id : health::kAllChecks) {
+      const health::RecoveryCheck& check = recovery[id];
+      if (!check.applies && !console.is_verbose) continue;
+      // A deliberate choice needs no advice.
+      const bool has_step = check.state != health::CheckState::kNotConfigured || console.is_verbose;
+      add(health::CheckLabel(id), DescribeCheck(check, recovery.now, console),
+          has_step ? health::AdviseWithRunbook({.advice = check.next_step, .alert = check.alert})
+                   : Remedy());
+    }
+  }
+  for (const Finding& each : others) {
+    const bool is_fault = each.severity >= Severity::kWarning;
+    add(each.subject,
+        (is_fault ? std::string(diagnosis::LevelName(each.severity)) + ": " : "") + each.found,
+        is_fault || console.is_verbose ? each.advice : Remedy());
   }
   return text;
 }

@@ -23,7 +23,12 @@ std::string FormatRecoverHint(const diagnosis::Verdict& verdict, const Console& 
 // The checks of `doctor`, the worst first.
 std::string FormatChecksScreen(Findings checks, const Console& console);
 
-// `lines` are those of health::SummarizeBackups.
-std::string FormatBackupScreen(const Findings& lines, const Console& console);
+// The first line of FormatClusterScreen, unwrapped.
+std::string FormatClusterHeadline(const health::Cluster& cluster, const diagnosis::Verdict& verdict,
+                                  WallTime now);
+
+// The recovery checklist, followed by `others`, which it does not cover.
+std::string FormatRecoveryScreen(const health::Recoverability& recovery, const Findings& others,
+                                 const Console& console);
 
 }  // namespace warden::cli

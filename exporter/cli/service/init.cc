@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/base/act_as_owner.h"
 #include "exporter/base/environment.h"
 #include "exporter/base/host.h"
 #include "exporter/base/interruption.h"
@@ -19,6 +20,7 @@
 #include "exporter/cli/flags/dry_run.h"
 #include "exporter/cli/flags/endpoint_flags.h"
 #include "exporter/config/destinations.h"
+#include "exporter/config/loader.h"
 #include "exporter/machine/api_server.h"
 #include "exporter/setup/config_text.h"
 #include "exporter/setup/copies_plan.h"
@@ -282,6 +284,21 @@ bool IsErrorOfInstallation(const Finding& check) {
   return check.severity == Severity::kError && check.blocks_installation;
 }
 
+// From now on, the daemon notices if the keys in use no longer match the key file.
+Status RecordKeyFile(const setup::InitOptions& options, const setup::Installation& plan,
+                     const offsite::RecoveryKit& kit, const std::stop_token& stop) {
+  if (plan.remote.empty()) return {};
+  WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config::Load(plan.config_file));
+  const config::ClusterConfig& cluster = config->clusters.front();
+  WARDEN_ASSIGN_OR_RETURN(
+      const doctor::SavedKey key,
+      setup::ReadSavedKey(plan.key_file.empty() ? options.key_file : plan.key_file,
+                          kit.identity_file, cluster));
+  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting,
+                          ActAsOwner::Of(cluster.backup.value().directory));
+  return doctor::RecordNewKey(cluster.backup.value(), key, {.stop = stop});
+}
+
 Result<Findings> InstallAndCheck(Console& console, const InitFlags& flags,
                                  const setup::InitOptions& options, const setup::Installation& plan,
                                  const std::stop_token& stop, Json& listed) {
@@ -305,10 +322,11 @@ Result<Findings> InstallAndCheck(Console& console, const InitFlags& flags,
   Result<Findings> checks = CheckNewInstallation(
       console, flags.format.format(), plan.config_file.string(), flags.listen_address, *kit, stop);
   // After an adoption, the destination has records that only the new key proves.
-  if (options.adopts) return checks;
-  if (!checks.ok()) return take_back(checks.error());
+  if (!checks.ok()) return options.adopts ? checks : take_back(checks.error());
   const auto error = std::ranges::find_if(*checks, IsErrorOfInstallation);
-  if (error == checks->end()) return checks;
+  if (error == checks->end())
+    RecordKeyFile(options, plan, *kit, stop).IgnoreError("the key then counts as not checked");
+  if (error == checks->end() || options.adopts) return checks;
   return take_back({Code::kFailedPrecondition, error->subject + ": " + error->found});
 }
 

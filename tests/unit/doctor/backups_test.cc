@@ -36,11 +36,12 @@ class BackupCheck : public ::testing::Test {
     const testing::FakeClock clock(kNow + after);
     testing::RecordingLogger log;
     collector::CertificateFiles certificates{config::TlsConfig()};
-    return CheckCatalogue({.config = cluster_,
-                           .files = files_,
-                           .clock = clock,
-                           .log = log,
-                           .certificates = certificates},
+    const health::Sources sources{.config = cluster_,
+                                  .files = files_,
+                                  .clock = clock,
+                                  .log = log,
+                                  .certificates = certificates};
+    return CheckCatalogue(sources, health::GatherBackups(sources, health::ReadDisk(sources)),
                           database_bytes);
   }
   // "severity subject" of each.

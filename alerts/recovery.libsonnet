@@ -1,0 +1,16 @@
+// The alert for failed recovery checks that have no alert of their own.
+function(c, w, p)
+  {
+    EtcdRecoveryCheckFailed: {
+      group: 'backups',
+      severity: 'warning',
+      // Long enough for a key rotation, which ends with a test of the new key.
+      'for': '30m',
+      expr: p.select('EtcdRecoveryCheckFailed'),
+      summary: '%s may not be recoverable: the {{ $labels.cause }} check has failed' % w.clusterName,
+      description: |||
+        Backups are stored, but a recovery from them may fail. Run `etcd-warden status` for the cause
+        and the next step.
+      |||,
+    },
+  }

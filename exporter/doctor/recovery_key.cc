@@ -1,0 +1,150 @@
+#include "exporter/doctor/recovery_key.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "exporter/backup/manifest_proof.h"
+#include "exporter/base/scratch_file.h"
+#include "exporter/base/temporary_directory.h"
+#include "exporter/base/wait_notice.h"
+#include "exporter/health/key_record.h"
+#include "exporter/offsite/age.h"
+#include "exporter/offsite/rebuild.h"
+
+namespace warden::doctor {
+namespace {
+
+// The key is definitely wrong. Any other error leaves that open.
+constexpr ErrorReason kKeyMismatch{"key_mismatch"};
+constexpr Seconds kAgeTimeout{60};
+
+Status KeyMismatch(std::string cause, Remedy remedy) {
+  return {Code::kFailedPrecondition, std::move(cause), std::move(remedy), kKeyMismatch};
+}
+
+// Returns the recipients that the key opens, of which there must be one. `what` is encrypted for
+// them.
+Result<std::vector<std::string>> MatchRecipients(const SavedKey& key,
+                                                 const std::vector<std::string>& recipients,
+                                                 const std::string& what, const Env& env) {
+  std::vector<std::string> opened;
+  if (recipients.empty()) return opened;
+  if (key.kit.identity_file.empty()) {
+    return Status(Code::kFailedPrecondition,
+                  fmt::format("it has no age private key, which {} need", what),
+                  "copy the whole file again, or add --identity if you keep that key separately");
+  }
+  for (const std::string& each : recipients) {
+    WARDEN_ASSIGN_OR_RETURN(
+        const bool opens, offsite::CanOpen(key.kit.identity_file, {each}, env.After(kAgeTimeout)));
+    if (opens) opened.push_back(each);
+  }
+  if (!opened.empty()) return opened;
+  return KeyMismatch(fmt::format("its age key does not decrypt {}", what),
+                     fmt::format("add the private key of {} to the file", recipients.front()));
+}
+
+// Returns what the key matches, if that is everything that a recovery needs.
+Result<health::KeyRecord> MatchKeysInUse(const config::BackupConfig& backup, const SavedKey& key,
+                                         const Env& env) {
+  if (!key.location.ok()) return key.location.WithReason(kKeyMismatch);
+  WARDEN_ASSIGN_OR_RETURN(const DigestKeys signing, DigestKeys::Read(backup.manifest_key_file));
+  if (!signing.empty() && !key.kit.keys.Match("test", signing.Make("test"))) {
+    return KeyMismatch("it lacks the signing key in " + backup.manifest_key_file.string(),
+                       "add the first key of that file to it");
+  }
+  WARDEN_ASSIGN_OR_RETURN(const health::KeysInUse keys, health::KeysInUse::Read(backup));
+  const auto destination =
+      std::ranges::find(keys.destinations, key.destination, &health::KeysInUse::Destination::name);
+  if (destination->is_encrypted && destination->recipients.empty()) {
+    return Status(Code::kFailedPrecondition,
+                  fmt::format("the age recipients of {} cannot be read", key.destination));
+  }
+  health::KeyRecord record{.signing_key = keys.signing_key, .locations = {destination->location}};
+  WARDEN_ASSIGN_OR_RETURN(
+      record.recipients,
+      MatchRecipients(key, destination->recipients, "the copies at " + key.destination, env));
+  WARDEN_ASSIGN_OR_RETURN(const auto for_files, MatchRecipients(key, keys.files_recipients,
+                                                                "the control plane files", env));
+  record.recipients.insert(record.recipients.end(), for_files.begin(), for_files.end());
+  return record;
+}
+
+// Reads the destination with the key's own storage settings, as a recovery would. Returns a
+// description of what was tested.
+Result<std::string> MatchLatestCopy(config::DestinationConfig destination, const SavedKey& key,
+                                    Milliseconds timeout, const Env& env) {
+  const WaitNotice notice(env.progress, "the destination " + destination.name);
+  WARDEN_ASSIGN_OR_RETURN(const auto scratch,
+                          TemporaryDirectory::Create(env.files, ScratchDirectory()));
+  if (key.kit.storage) {
+    WARDEN_ASSIGN_OR_RETURN(destination.storage,
+                            key.kit.storage->Materialize(env.files, scratch->path()));
+  }
+  const auto copies = offsite::AskForCopies(destination, env.After(timeout));
+  if (!copies.ok() && destination.put_only && !offsite::IsAboutDestination(copies.error().code()))
+    return destination.name + " is write-only, so no copy was read";
+  WARDEN_RETURN_IF_ERROR(copies.status().WithContext("read " + destination.name + " with it"));
+  if (!copies->newest) return destination.name + " has no copy yet";
+
+  const offsite::FoundCopy& copy = copies->newest.value();
+  const std::string what = fmt::format("backup {} at {}", copy.manifest.id, destination.name);
+  if (backup::Prove(copy.text, key.kit.keys) == backup::ManifestProof::kForged)
+    return KeyMismatch("it lacks the key that signed " + what, "add the earlier signing key to it");
+  if (copy.manifest.stored)
+    WARDEN_RETURN_IF_ERROR(
+        MatchRecipients(key, copy.manifest.stored->recipients, what, env).status());
+  return "it also matches " + what;
+}
+
+// A failed test keeps what an earlier one has found, and no test touches the daemon's own result.
+Status RecordKeyTest(const config::BackupConfig& backup, const Result<health::KeyRecord>& result,
+                     const Env& env) {
+  WARDEN_ASSIGN_OR_RETURN(const auto stored, health::LoadKeyRecord(env.files, backup));
+  const health::KeyRecord earlier = stored.value_or(health::KeyRecord());
+  health::KeyRecord record = result.ok() ? *result : earlier;
+  record.tested = env.clock.Now();
+  record.error = result.status().cause();
+  record.drill_key_error = earlier.drill_key_error;
+  return health::SaveKeyRecord(env.files, backup, record).WithContext("record the test");
+}
+
+Result<std::string> RunKeyTest(const config::BackupConfig& backup, const SavedKey& key,
+                               const DestinationCheckOptions& options, const Env& env) {
+  Result<health::KeyRecord> matched = MatchKeysInUse(backup, key, env);
+  Result<std::string> copy = std::string();
+  if (matched.ok()) {
+    const auto destination =
+        std::ranges::find(backup.destinations, key.destination, &config::DestinationConfig::name);
+    copy =
+        MatchLatestCopy(WithServiceEnvironment(*destination, options), key, options.timeout, env);
+    if (!copy.ok()) matched = copy.error();
+  }
+  if (matched.ok() || matched.error().Is(kKeyMismatch))
+    WARDEN_RETURN_IF_ERROR(RecordKeyTest(backup, matched, env));
+  WARDEN_RETURN_IF_ERROR(matched.status());
+  return copy;
+}
+
+}  // namespace
+
+Finding TestSavedKey(const config::BackupConfig& backup, const SavedKey& key,
+                     const DestinationCheckOptions& options, const Env& env) {
+  const Result<std::string> tested = RunKeyTest(backup, key, options, env);
+  if (tested.ok())
+    return {.subject = "key", .found = "the key file matches the keys in use; " + *tested};
+  return {.severity = Severity::kError,
+          .subject = "key",
+          .found = health::kKeyTestFailed + tested.error().cause(),
+          .advice = tested.error().remedy()};
+}
+
+Status RecordNewKey(const config::BackupConfig& backup, const SavedKey& key, const Env& env) {
+  WARDEN_ASSIGN_OR_RETURN(const health::KeyRecord record, MatchKeysInUse(backup, key, env));
+  return RecordKeyTest(backup, record, env);
+}
+
+}  // namespace warden::doctor
