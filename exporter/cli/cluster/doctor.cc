@@ -233,7 +233,12 @@ void PrintDoctorScreen(Console& console, const Findings& all, std::vector<Doctor
   console.out << ".\n";
   for (DoctorPart& part : parts) {
     Findings& checks = part.result.checks;
+    const auto is_in_checklist = [&recovery = part.result.recovery](const Finding& check) {
+      return recovery &&
+             std::ranges::count(recovery->checks, check.found, &health::RecoveryCheck::text) > 0;
+    };
     if (!console.is_verbose) std::erase_if(checks, is_ok);
+    if (!console.is_verbose) std::erase_if(checks, is_in_checklist);
     if (checks.empty() && !part.result.recovery) continue;
     console.out << "\n" << part.title << "\n";
     PrintChecks(console, checks);
