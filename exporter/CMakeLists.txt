@@ -426,7 +426,7 @@ warden_module(cli
           service/check_config.cc service/init.cc service/ping.cc service/rules.cc service/serve.cc
           service/install_node_tools.cc service/prepare_chart.cc service/watch_credentials.cc
           snapshot/diff.cc snapshot/get.cc snapshot/keys.cc snapshot/output.cc snapshot/restore.cc snapshot/save.cc
-          snapshot/salvage.cc snapshot/salvage_report.cc snapshot/status.cc snapshot/verify.cc spelling.cc version.cc
+          snapshot/salvage.cc snapshot/salvage_report.cc snapshot/status.cc snapshot/verify.cc spelling.cc suggestions.cc version.cc
           files/seal.cc files/versions.cc backup/delete.cc
   LIBRARIES CLI11::CLI11)
 set(WARDEN_MATERIALS "" CACHE FILEPATH

@@ -18,6 +18,7 @@
 #include "exporter/cli/output/command_printer.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/cli/spelling.h"
+#include "exporter/cli/suggestions.h"
 
 namespace warden::cli {
 namespace {
@@ -248,6 +249,27 @@ bool ShowsActivity(const Command& command) {
          GetVariable("TERM") != "dumb";
 }
 
+const CLI::App& FindChosenCommand(const CLI::App& root) {
+  const CLI::App* chosen = &root;
+  while (!chosen->get_subcommands().empty()) chosen = chosen->get_subcommands().front();
+  return *chosen;
+}
+
+bool IsGroup(const CLI::App& app) {
+  return !app.get_subcommands([](const CLI::App*) { return true; }).empty();
+}
+
+std::string SuggestForUnknown(const CLI::App& chosen, const std::vector<std::string>& unknown) {
+  for (const std::string& word : unknown) {
+    const bool is_flag = word.starts_with('-');
+    if (is_flag == IsGroup(chosen)) continue;
+    std::string hint = is_flag ? SuggestForFlag(chosen, word.substr(0, word.find('=')))
+                               : SuggestForCommand(chosen, word);
+    if (!hint.empty()) return hint;
+  }
+  return "";
+}
+
 }  // namespace
 
 std::string ListAllCommands() {
@@ -290,9 +312,8 @@ void Program::Parse(std::vector<std::string> words) {
 }
 
 Status Program::Complaint(const std::string& words) const {
-  const CLI::App* chosen = &root_;
-  while (!chosen->get_subcommands().empty()) chosen = chosen->get_subcommands().front();
-  const bool is_group = !chosen->get_subcommands([](const CLI::App*) { return true; }).empty();
+  const CLI::App* chosen = &FindChosenCommand(root_);
+  const bool is_group = IsGroup(*chosen);
   const std::vector<std::string> unknown = root_.remaining(true);
   if (is_group && !unknown.empty()) {
     const std::string typed = (chosen == &root_ ? "" : chosen->get_name() + " ") + unknown.front();
@@ -304,6 +325,8 @@ Status Program::Complaint(const std::string& words) const {
   std::string complaint = words;
   if (!unknown.empty() && (is_group || words.find(unknown.front()) != std::string::npos)) {
     complaint = DescribeUnknown(unknown, is_group);
+    if (std::string hint = SuggestForUnknown(*chosen, unknown); !hint.empty())
+      return {Code::kInvalidArgument, complaint, std::move(hint)};
   }
   if (is_group && chosen->get_name() == "restore") {
     return {Code::kInvalidArgument, complaint,
@@ -312,7 +335,11 @@ Status Program::Complaint(const std::string& words) const {
   }
   // CLI11 carries only text. Its own errors have one line; FormatError adds a second for a remedy.
   if (complaint.find('\n') != std::string::npos) return {Code::kInvalidArgument, complaint};
-  return {Code::kInvalidArgument, complaint, "run the command with --help for its flags"};
+  if (chosen == &root_)
+    return {Code::kInvalidArgument, complaint, "`etcd-warden help --all` lists all commands"};
+  return {Code::kInvalidArgument, complaint,
+          is_group ? fmt::format("`etcd-warden {} --help` lists its commands", chosen->get_name())
+                   : "run the command with --help for its flags"};
 }
 
 int Program::RunChosen(Console& console) {
@@ -342,6 +369,12 @@ int RunProgram(Console& console, int argc, char** argv) {
       program.app().exit(error, help, console.err);
       PrintHelp(console, help.str());
       return kSuccess;
+    }
+    // The exit code stays that of a usage error, so that a script with an empty variable fails.
+    if (IsGroup(FindChosenCommand(program.app())) && program.app().remaining(true).empty() &&
+        error.get_exit_code() == static_cast<int>(CLI::ExitCodes::RequiredError)) {
+      console.err << program.app().help();
+      return kUsage;
     }
     return Fail(console, kUsage, program.Complaint(error.what()));
   }

@@ -96,6 +96,38 @@ TEST(Program, RefusesMistakesAndNamesThem) {
   }
 }
 
+TEST(Program, ABareCommandOrGroupPrintsItsHelp) {
+  for (const std::vector<std::string>& words : {std::vector<std::string>{}, {"backup"}, {"keys"}}) {
+    std::vector<std::string> with_flag = words;
+    with_flag.emplace_back("--help");
+    const Finished finished = RunWords(words);
+    EXPECT_EQ(finished.code, kUsage);
+    EXPECT_EQ(finished.err, RunWords(with_flag).out);
+  }
+}
+
+TEST(Program, SuggestsWhatWasMeant) {
+  const std::pair<std::vector<std::string>, std::string> guesses[] = {
+      {{"statsu"}, "`etcd-warden status`"},
+      {{"backups"}, "`etcd-warden backup list`"},
+      {{"backup", "ls"}, "`etcd-warden backup list`"},
+      {{"backup", "create"}, "`etcd-warden backup take`"},
+      {{"backup", "restore", "latest"}, "`etcd-warden recover`"},
+      {{"member", "rm", "etcd-1"}, "`etcd-warden member remove`"},
+      {{"verify"}, "`etcd-warden backup verify`"},
+      {{"status", "-o", "json"}, "-w json"},
+      {{"backup", "list", "--json"}, "-w json"},
+      {{"doctor", "-v"}, "--verbose"},
+      {{"serve", "--config=file"}, "--config.file FILE"},
+      {{"recover", "--dryrun"}, "--dry-run"},
+  };
+  for (const auto& [words, meant] : guesses) {
+    const Finished finished = RunWords(words);
+    EXPECT_EQ(finished.code, kUsage) << meant;
+    EXPECT_TRUE(finished.err.ends_with("did you mean " + meant + "?\n")) << finished.err;
+  }
+}
+
 TEST(Program, ListsItsCommands) {
   const Finished finished = RunWords({"help", "--all"});
   EXPECT_EQ(finished.code, kSuccess);
