@@ -83,6 +83,7 @@ class Manual(unittest.TestCase):
         machine.must("systemctl", "stop", "etcd")
         debian.add_operator(machine)
         machine.must("mkdir", "/mnt/backups")
+        machine.must("mount", "-t", "tmpfs", "-o", "mode=755", "share", "/mnt/backups")
         for host in HOSTS.values():
             run(*machine.in_network("ip", "address", "add", host, "dev", "lo"))
         pki = self.scratch / "pki"

@@ -8,7 +8,8 @@ BLOCK = re.compile(r"(?<=^```console\n).*?(?=^```)", re.DOTALL | re.MULTILINE)
 # These parts differ from run to run, and so do the places at which a screen breaks its lines.
 VARYING = (
     (r"(?m)^[0-9a-f]{8}  .*", ""),  # the row of a backup
-    (r"(?m)^drills  .*", "drills"),  # the first drill can end before or after `status`
+    # The first drill can end before or after `status`.
+    (r"(?m)^restore   .*|^(Recoverable:|Recovery is not fully verified \(not checked: restore\)).*", ""),
     (r"; the newest backup has.*", ""),
     (r"\b(leader|follower)\b", "role"),
     (r"\S*\d\S*|\b[a-f]{4,8}\b\S*", ""),

@@ -15,7 +15,7 @@ def status(trial: Trial) -> None:
     if missing := [member for member in trial.place.members if member not in said]:
         raise LabError(f"status does not show {missing}:\n{said}")
     said = trial.run("status", *trial.place.status_arguments(), "-w", "summary").out
-    if trial.place.has_warden_inside and not re.search(r"^archive .*\d", said, re.MULTILINE):
+    if trial.place.has_warden_inside and not re.search(r"window: \d", said, re.MULTILINE):
         raise LabError(f"status does not show the archive:\n{said}")
 
 
