@@ -88,7 +88,10 @@ std::vector<Change> ListFailures() {
        }},
       {"failing uploads", kOffsite, kFailed, [](auto& it) { it.destination.state.failures = 1; }},
       {"lost copy", kOffsite, kFailed,
-       [](auto& it) { it.destination.ledger.lost["id"] = "is missing"; }},
+       [](auto& it) {
+         it.destination.ledger.can_read = true;  // only a listing can show that
+         it.destination.ledger.lost["id"] = "is missing";
+       }},
       {"doctor's own test", kOffsite, kFailed,
        [](auto& it) {
          it.tests.emplace_back(
