@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 #include <memory>
 #include <utility>
 
@@ -14,11 +15,12 @@
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/temporary_directory.h"
-#include "exporter/base/temporary_file.h"
 #include "exporter/base/text.h"
 #include "exporter/disk/reservation.h"
+#include "exporter/offsite/age.h"
 #include "exporter/offsite/background_check.h"
 #include "exporter/offsite/destination.h"
+#include "exporter/offsite/handoff.h"
 #include "exporter/offsite/pack.h"
 #include "exporter/offsite/rebuild.h"
 #include "exporter/offsite/trust.h"
@@ -68,9 +70,7 @@ Status Download(backup::Manifest& copy, const config::DestinationConfig& destina
                 const CopyContext& context, const Deadline& deadline) {
   const Files::Path spool = unpacked.parent_path();
   // The size is what the manifest says; what comes is checked against it.
-  const std::uint64_t needed = disk::SaturatingSum(
-      {copy.size_bytes, copy.stored->encryption == "none" ? 0 : copy.stored->size_bytes});
-  WARDEN_RETURN_IF_ERROR(disk::CheckSpace(context.env.files, spool, {.bytes = needed}));
+  WARDEN_RETURN_IF_ERROR(disk::CheckSpace(context.env.files, spool, {.bytes = copy.size_bytes}));
   BackgroundCheck check(copy.size_bytes);
   const Sink hash = [&](std::span<const std::byte> bytes) {
     check.Add(AsText(bytes));
@@ -307,24 +307,33 @@ Status DownloadCopy(Files& files, const backup::Manifest& copy,
                     const Files::Path& to, const Deadline& deadline, const Sink& observe) {
   // The name is that of the snapshot, followed by the suffixes of the packing.
   const std::string& name = copy.stored->file;
-  if (!name.starts_with(copy.file)) {
+  const std::string suffix = name.substr(std::min(copy.file.size(), name.size()));
+  const bool is_compressed = suffix == ".zst" || suffix == ".zst.age";
+  const bool is_encrypted = suffix == ".age" || suffix == ".zst.age";
+  if (!name.starts_with(copy.file) || (!suffix.empty() && !is_compressed && !is_encrypted)) {
     return {Code::kInvalidArgument, "the manifest of the copy has an invalid file name: " + name};
   }
-  const std::string suffix = name.substr(copy.file.size());
   const ByteProgress progress = options.Measure("backup " + copy.id);
-  if (suffix.empty() || suffix == ".zst") {
-    const auto feed = [&](const Sink& sink) {
-      return StreamCopy(*copy.stored, destination, progress, deadline, sink);
-    };
-    return UnpackStream(files, feed, !suffix.empty(), to, copy.size_bytes, deadline, observe);
-  }
-  // age pulls its input and rclone pushes its output, so a file goes between them.
-  const TemporaryFile packed(files, to.parent_path() / ("fetched." + name));
-  WARDEN_RETURN_IF_ERROR(
-      MakeRclone(destination)
-          .Download(name, packed.path(), copy.stored->size_bytes, deadline, progress));
-  return Unpack(files, packed.path(), suffix, to, options.identity_file, copy.size_bytes, deadline,
-                observe);
+  const auto download = [&](const Sink& sink) {
+    return StreamCopy(*copy.stored, destination, progress, deadline, sink);
+  };
+  const auto feed = [&](const Sink& sink) {
+    if (!is_encrypted) return download(sink);
+    return HandOff(download, [&](const Source& encrypted) {
+      return DecryptWithAge(options.identity_file, encrypted, sink, deadline);
+    });
+  };
+  // UnpackStream's own limit would report an oversized copy as a lack of space.
+  std::uint64_t unpacked = 0;
+  const Sink limit = [&](std::span<const std::byte> bytes) {
+    unpacked += bytes.size();
+    if (unpacked > copy.size_bytes) {
+      return NotWhatItSays(fmt::format("it is larger than {} bytes", copy.size_bytes));
+    }
+    return observe ? observe(bytes) : Status();
+  };
+  return UnpackStream(files, feed, is_compressed, to, std::numeric_limits<std::uint64_t>::max(),
+                      deadline, limit);
 }
 
 Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string& id,

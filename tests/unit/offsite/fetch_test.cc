@@ -4,10 +4,14 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <random>
 
 #include "exporter/base/process.h"
+#include "exporter/base/text.h"
+#include "exporter/offsite/handoff.h"
 #include "exporter/offsite/stall_guard.h"
 #include "tests/unit/offsite/copies.h"
+#include "tests/unit/support/process.h"
 
 namespace warden::offsite {
 namespace {
@@ -89,6 +93,118 @@ TEST_F(FetchTest, RefusesWhatIsNotKnownOrNotWhatItSays) {
   }
   std::filesystem::remove(file);
   EXPECT_EQ(Fetch(sent.id).status().code(), Code::kNotFound);
+}
+
+// The copies are larger than the buffers between rclone and age.
+class EncryptedFetchTest : public CopiesTest {
+ protected:
+  EncryptedFetchTest() { destination_.age_recipients = {MakeKey("key")}; }
+
+  std::string MakeKey(const std::string& name) {
+    EXPECT_EQ(testing::Run({"age-keygen", "-o", dir_ / name}).exit_code, 0);
+    return std::string(Trim(testing::Run({"age-keygen", "-y", dir_ / name}).output));
+  }
+  // Returns the manifest of the copy.
+  backup::Manifest SendLarge(int n, std::size_t bytes = 1 << 20) {
+    const std::string database = testing::MakeEtcdDatabase(bytes, static_cast<std::uint32_t>(n));
+    const std::string file = database + testing::Sha256(database);
+    backup::Manifest manifest = Store(n);
+    manifest.size_bytes = file.size();
+    manifest.sha256 = testing::Sha256Hex(file);
+    manifest.database_sha256 = testing::Sha256Hex(database);
+    dir_.Write("backups/" + manifest.file, file);
+    EXPECT_TRUE(backup::WriteManifest(posix_, source_.directory, manifest).ok());
+    EXPECT_TRUE(Copy().ok());
+    RemoveLocal(manifest);
+    return *TheStore().Find(manifest.id);
+  }
+  std::string ReadCopy(const backup::Manifest& copy) {
+    return *posix_.ReadAll(dir_ / "far" / copy.stored->file, 1 << 24);
+  }
+  Code FetchWith(const backup::Manifest& copy, const std::string& key = "key") {
+    const Status fetched = Fetch(copy.id, {.identity_file = dir_ / key}).status();
+    EXPECT_EQ(std::filesystem::exists(source_.directory / copy.file), fetched.ok());
+    return fetched.code();
+  }
+};
+
+TEST_F(EncryptedFetchTest, NeedsNoFileForTheCiphertext) {
+  for (const bool compress : {true, false}) {
+    destination_.compress = compress;
+    const backup::Manifest copy = SendLarge(compress ? 1 : 2);
+    Ids in_spool;
+    files_.FailWhere([&](testing::FileOperation operation, const Files::Path& path) {
+      if (operation == testing::FileOperation::kAppend && path.filename() == copy.file) {
+        in_spool = NamesIn(path.parent_path());
+      }
+      return false;
+    });
+    EXPECT_EQ(FetchWith(copy), Code::kOk);
+    files_.FailNever();
+    EXPECT_EQ(in_spool, (Ids{".in-use", copy.file}));
+  }
+}
+
+TEST_F(EncryptedFetchTest, RefusesADamagedOrReplacedCopy) {
+  for (const bool compress : {true, false}) {
+    destination_.compress = compress;
+    const int n = compress ? 1 : 4;
+    const std::string larger = ReadCopy(SendLarge(n, 2 << 20));
+    const std::string similar = ReadCopy(SendLarge(n + 1));
+    const backup::Manifest copy = SendLarge(n + 2);
+    const std::string whole = ReadCopy(copy);
+    std::vector<std::string> contents = {"", whole.substr(0, whole.size() / 2), whole + "x", larger,
+                                         similar};
+    for (const std::size_t at : {std::size_t{0}, whole.size() / 2, whole.size() - 1}) {
+      contents.emplace_back(whole)[at] ^= 1;
+    }
+    for (std::size_t i = 0; i < contents.size(); ++i) {
+      dir_.Write("far/" + copy.stored->file, contents[i]);
+      EXPECT_EQ(FetchWith(copy), Code::kDataLoss) << copy.stored->file << ", case " << i;
+    }
+    dir_.Write("far/" + copy.stored->file, whole);
+    EXPECT_EQ(FetchWith(copy), Code::kOk);
+  }
+}
+
+TEST_F(EncryptedFetchTest, ReportsTheSideThatFailed) {
+  destination_.compress = false;
+  const backup::Manifest copy = SendLarge(1);
+  MakeKey("other");
+  EXPECT_EQ(FetchWith(copy, "other"), Code::kPermissionDenied);
+
+  files_.FailWhere([&](testing::FileOperation operation, const Files::Path& path) {
+    return operation == testing::FileOperation::kAppend && path.filename() == copy.file;
+  });
+  EXPECT_EQ(FetchWith(copy), Code::kUnknown);
+  EXPECT_TRUE(files_.failed());
+  files_.FailNever();
+
+  std::filesystem::remove(dir_ / "far" / copy.stored->file);
+  EXPECT_EQ(FetchWith(copy), Code::kNotFound);
+}
+
+TEST(HandOffTest, JoinsSmallPiecesAndKeepsTheirOrder) {
+  std::string sent;
+  std::vector<std::string> received;
+  const auto produce = [&](const Sink& sink) -> Status {
+    std::mt19937 random(1);
+    for (std::size_t size = 1; size < 1'000'000; size += size / 8 + 1) {
+      const std::string piece(size, static_cast<char>(random()));
+      sent += piece;
+      WARDEN_RETURN_IF_ERROR(sink(std::as_bytes(std::span(piece))));
+    }
+    return {};
+  };
+  const auto consume = [&](const Source& source) {
+    return Pump(source, [&](std::span<const std::byte> bytes) {
+      received.emplace_back(AsText(bytes));
+      return Status();
+    });
+  };
+  ASSERT_TRUE(HandOff(produce, consume).ok());
+  EXPECT_TRUE(Join(received, "") == sent);
+  EXPECT_GT(received.front().size(), 1000U);
 }
 
 TEST_F(FetchTest, LeavesNothingBehindWhateverFails) {
