@@ -195,7 +195,7 @@ Result<Packed> Measure(Files& files, const Files::Path& from, std::string_view s
 
 Status Unpack(Files& files, const Files::Path& from, std::string_view suffix, const Files::Path& to,
               const std::filesystem::path& identity_file, std::uint64_t bytes_max,
-              const Deadline& deadline, const Sink& observe) {
+              const Deadline& deadline) {
   const std::string context = "unpack " + from.string();
   const bool encrypted = suffix.ends_with(kAgeSuffix);
   if (encrypted) suffix.remove_suffix(kAgeSuffix.size());
@@ -209,8 +209,7 @@ Status Unpack(Files& files, const Files::Path& from, std::string_view suffix, co
   const auto feed = [&](const Sink& plain) {
     return encrypted ? DecryptWithAge(identity_file, packed, plain, deadline) : Pump(packed, plain);
   };
-  return UnpackStream(files, feed, compressed, to, bytes_max, deadline, observe)
-      .WithContext(context);
+  return UnpackStream(files, feed, compressed, to, bytes_max, deadline, {}).WithContext(context);
 }
 
 Status UnpackStream(Files& files, const std::function<Status(const Sink&)>& feed, bool compressed,

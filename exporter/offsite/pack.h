@@ -65,7 +65,7 @@ Result<Packed> Measure(Files& files, const Files::Path& from, std::string_view s
 // caller verifies the content.
 Status Unpack(Files& files, const Files::Path& from, std::string_view suffix, const Files::Path& to,
               const std::filesystem::path& identity_file, std::uint64_t bytes_max,
-              const Deadline& deadline, const Sink& observe = {});
+              const Deadline& deadline);
 
 // Writes what `feed` passes to its sink into the new file `to`, as Unpack does after decrypting.
 // `observe` also gets the unpacked bytes, unless it is empty.
