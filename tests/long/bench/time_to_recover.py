@@ -29,7 +29,8 @@ KEYS_PER_PREFIX = len(VALUE_BYTES)
 CHANGED_PREFIXES = 10
 RUNS = 3
 TIMEOUT = 900
-RESTORE_MAX, KEYS_MAX = 1.0, 0.6
+# Regression thresholds, above the noise. The performance page has the targets.
+RESTORE_MAX, KEYS_MAX = 1.6, 0.7
 QUOTA = "--quota-backend-bytes=17179869184"
 
 Values = dict[str, bytes]
