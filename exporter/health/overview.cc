@@ -63,7 +63,8 @@ std::string DescribeCopies(const offsite::DestinationSubject& destination,
   const bool is_behind =
       local && local->newest_good && destination.copies->Find(local->newest_good->id) == nullptr;
   const std::optional<WallTime> until = destination.RestorableUntil();
-  std::string recovery = until ? "recoverable to " + Relative(*until, now) : "no recovery point";
+  std::string recovery =
+      until ? "recoverable to " + Relative(std::min(*until, now), now) : "no recovery point";
   if (!destination.is_known()) recovery = "recovery point unknown (not listed)";
   if (const std::size_t others = destination.ledger.other_hosts.size(); others > 0)
     recovery += "; shared by " + Count(others + 1, "host");

@@ -140,7 +140,8 @@ Html Destinations(const Backups& backups, WallTime now) {
     if (const auto newest = each.NewestCopy()) text += ", latest " + RelativeTime(*newest, now);
     if (each.pending > 0) text += ", " + std::to_string(each.pending) + " pending";
     if (const std::optional<WallTime> until = each.RestorableUntil(); until && each.is_known()) {
-      text += Tag("span", {{"class", "sub"}}, "recoverable to " + RelativeTime(*until, now));
+      text += Tag("span", {{"class", "sub"}},
+                  "recoverable to " + RelativeTime(std::min(*until, now), now));
     } else if (!copies.empty()) {
       text += Tag("span", {{"class", "sub"}},
                   each.is_known() ? "no recovery point" : "recovery point unknown");
