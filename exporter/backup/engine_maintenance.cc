@@ -53,7 +53,9 @@ Nanoseconds Engine::Maintain(const Settings& settings, const std::vector<Job>& h
   if (failure.ok()) failure = compressed;
   if (failure.ok()) failure = released;
   if (!failure.ok() && !stop.stop_requested() && failure.message() != last_failure_) {
-    context_.env.log.Log(LogLevel::kWarn, "cannot reduce the disk use of the backups",
+    context_.env.log.Log(LogLevel::kWarn,
+                         reclaimed.ok() ? "cannot reduce the disk use of the backups"
+                                        : "cannot make room for the next backup",
                          {{"etcd_cluster", cluster_name_}, {"error", failure}});
   }
   last_failure_ = failure.ok() ? "" : failure.message();

@@ -230,6 +230,26 @@ TEST_F(HousekeeperTest, OneBadCopyDoesNotStopOtherOffloads) {
   EXPECT_EQ(offloaded, ids_[2]);
 }
 
+TEST_F(HousekeeperTest, RoomThatIsTakenDuringAnOffloadIsMadeAgainButNotByThinning) {
+  offloader_->on_offload = [&](const std::string& id) {
+    offloader_->candidates.ids.erase(id);
+    constexpr std::uint64_t kWrittenMeanwhile = 10;
+    const bool is_first = id == ids_[1];
+    disk_.SetFreeBytes(*disk_.FreeBytes(kDirectory) + kFileBytes -
+                       (is_first ? kWrittenMeanwhile : 0));
+    return Status();
+  };
+  offloader_->candidates.ids = {ids_[1], ids_[2]};
+  LackRoomFor(1);
+  EXPECT_TRUE(MakeRoom().ok());
+  EXPECT_GE(*disk_.FreeBytes(kDirectory), kEnough);
+
+  offloader_->candidates.ids = {ids_[1]};
+  LackRoomFor(1);
+  EXPECT_TRUE(MakeRoom().ok());
+  EXPECT_EQ(Remaining(), "012345");
+}
+
 TEST_F(HousekeeperTest, ABackupThatIsPinnedAfterPlanningStays) {
   offloader_->candidates.ids = {ids_[1]};
   offloader_->on_offload = [&](const std::string& /*id*/) {
