@@ -1,14 +1,9 @@
 #include "exporter/recover/backup_setup.h"
 
-#include <fmt/core.h>
-
-#include <algorithm>
-
 #include "exporter/backup/catalogue.h"
 #include "exporter/base/deployment.h"
 #include "exporter/base/text.h"
 #include "exporter/machine/installed.h"
-#include "exporter/recover/stored.h"
 
 namespace warden::recover {
 namespace {
@@ -45,32 +40,6 @@ Result<bool> HasOtherDaemon(Files& files) {
     if (!pods.empty()) return true;
   }
   return false;
-}
-
-void AddNewerLocalBackups(const restore::Plan& plan, const Options& options, const Env& env,
-                          Proposal& proposal) {
-  if (options.destination_arguments.empty() || options.source.target.given()) return;
-  Options local;
-  local.cluster.name = options.cluster.name;
-  config::BackupConfig& backup = local.cluster.backup.emplace();
-  backup.directory = Files::Path("/var/lib/etcd-warden") / options.cluster.name;
-  backup.archive.emplace();
-  if (!Exists(env.files, backup.directory).IgnoreError("this is only a hint").value_or(false))
-    return;
-
-  ClusterSurvey found;
-  DirectBackupStore(local, env).List(found);
-  const auto newer = std::ranges::find_if(found.states, [&](const BackupState& each) {
-    return each.history.cluster_id == plan.snapshot.cluster_id &&
-           each.revision() > plan.restored_revision();
-  });
-  if (newer == found.states.end()) return;
-  Invocation again{.command = "recover", .runs_elsewhere = true};
-  if (!options.uses_ssh) again.arguments = {"--no-ssh"};
-  proposal.risks.emplace_back(
-      fmt::format("The backups in {} reach revision {}. To use them instead, run ",
-                  backup.directory.string(), newer->revision()),
-      again, ".");
 }
 
 NextStep SuggestBackupSetup(Files& files, std::string_view workload,

@@ -17,11 +17,6 @@ namespace warden::recover {
 // /var/lib/etcd-warden. Starting the service would change the directory's owner and lock it out.
 Result<bool> HasOtherDaemon(Files& files);
 
-// A destination lags behind the daemon that uploads to it. Adds a risk to the proposal if this
-// host's default backup directory has later revisions than the plan restores.
-void AddNewerLocalBackups(const restore::Plan& plan, const Options& options, const Env& env,
-                          Proposal& proposal);
-
 // Returns the step that sets up backups again. `workload` is Workload::Name(), or empty for plain
 // hosts. `replaced_cluster` is the old cluster's ID if the destination has not yet accepted the new
 // cluster as its successor.

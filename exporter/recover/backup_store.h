@@ -21,8 +21,11 @@ class BackupStore {
   // Adds samples at `points` to the state's history. Unreadable samples are skipped, so comparisons
   // that need them return "unknown".
   virtual void Sample(const mvcc::SamplePoints& points, BackupState& state) = 0;
+  // Downloads the backup of an off-site state, so that Sample can read it. Returns false if that
+  // adds nothing, for example because the backup directory has backups of this cluster.
+  virtual bool Download(const BackupState& /*state*/) { return false; }
   // Returns a revision at which the state's record differs from `records`, or nullopt if none was
-  // found. States at a destination are not compared.
+  // found. A state at a destination is compared only if Download succeeds.
   virtual std::optional<std::int64_t> FindDifference(
       const BackupState& state, const std::vector<mvcc::RecordDigest>& records) = 0;
   // Like restore::CreatePlan. Except in a dry run, the plan's snapshot is on this host afterwards.

@@ -84,10 +84,13 @@ void SetBump(const ClusterSurvey& survey, const Options& options, restore::PlanW
   wishes.bump_by = options.bump_by;
   std::int64_t known = 0;
   for (const BackupState& state : survey.undone_states) known = std::max(known, state.revision());
+  const bool has_two_directories =
+      !options.destination_arguments.empty() &&
+      std::ranges::count(survey.states, "", &BackupState::destination) > 0;
   for (const DataCopy& copy : ListCopies(survey)) {
     known = std::max(known, copy.history.reach());
     // A plan that is made next to the backup directory reads their revisions there.
-    if (!copy.member && !options.daemon) continue;
+    if (!copy.member && !options.daemon && !has_two_directories) continue;
     // How far the cluster has come after the copy of a member that does not work is unknown. A
     // point without a time raises the revision most.
     wishes.seen.push_back({.at = copy.works ? survey.now : WallTime(),
@@ -262,11 +265,6 @@ Status Planner::TryNamedState() {
   restore::PlanOptions wanted = MakePlanOptions();
   recovery_point::Request& request = wanted.source;
   if (request.source.empty()) request.source = recovery_point::kLatest;
-  // Without backups here, the first destination that has some serves.
-  if (request.destination.empty() && recovery_point::NamesBackup(request.source) &&
-      !survey_.states.empty()) {
-    request.destination = survey_.states.front().destination;
-  }
   WARDEN_ASSIGN_OR_RETURN(const Findings remarks, salvager_.ConvertDirectory(request.source));
   WARDEN_ASSIGN_OR_RETURN(Database snapshot,
                           options_.plan ? OpenGivenPlan() : CreatePlan(std::move(wanted)));
@@ -363,10 +361,14 @@ Status AdoptPlan(const restore::Plan& plan, const Options& options, const Env& e
 
 Result<std::string> PinPlannedBackup(const restore::Plan& plan, const Options& options,
                                      const Env& env) {
-  // A destination that is specified by flags comes with a temporary backup directory.
-  if (!options.destination_arguments.empty()) return std::string();
-  const Files::Path directory = options.cluster.backup ? options.cluster.backup->directory
-                                                       : options.SnapshotOf(plan).parent_path();
+  const Files::Path beside = options.SnapshotOf(plan).parent_path();
+  const Files::Path configured =
+      options.cluster.backup ? options.cluster.backup->directory : beside;
+  // A destination that is specified by flags comes with a temporary backup directory, but the plan
+  // may use the one of this host.
+  const bool has_flags = !options.destination_arguments.empty();
+  if (has_flags && beside == configured) return std::string();
+  const Files::Path directory = has_flags ? beside : configured;
   return restore::PinSource(env.files, plan, directory, env.clock.Now());
 }
 

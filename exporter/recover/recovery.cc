@@ -250,7 +250,6 @@ Status Recovery::ProposeNewRecovery() {
     return ProposeHandover(agents_->survey(), decision_, *plan_, env_, proposal_);
   }
   if (plan_ && proposal_.changes()) {
-    AddNewerLocalBackups(*plan_, options_, env_, proposal_);
     WARDEN_RETURN_IF_ERROR(PreviewRestore());
     if (!NeedsManualRestore(agents_->survey(), decision_)) return {};
     return ProposeManualRestore(agents_->survey(), decision_, *plan_, options_, env_, proposal_);

@@ -36,14 +36,40 @@ Status Sampler::SampleAll(const mvcc::SamplePoints& points) {
   return {};
 }
 
+// A download delays the recovery, so it is the last resort.
+bool Sampler::SampleUndecidedCopies() {
+  ClusterSurvey& survey = agents_.survey();
+  const std::vector<DataCopy> copies = ListCopies(survey);
+  bool has_sampled = false;
+  for (BackupState& state : survey.states) {
+    bool is_undecided = false;
+    bool is_contained = false;
+    for (const DataCopy& copy : copies) {
+      if (!copy.member || mvcc::IsSameCluster(copy.history, state.history) != mvcc::Answer::kYes) {
+        continue;
+      }
+      const mvcc::Answer contains = mvcc::Contains(copy.history, state.history);
+      is_undecided = is_undecided || contains == mvcc::Answer::kUnknown;
+      is_contained = is_contained || contains == mvcc::Answer::kYes;
+    }
+    if (!is_undecided || is_contained || !stored_.Download(state)) continue;
+    stored_.Sample(done_, state);
+    has_sampled = true;
+  }
+  return has_sampled;
+}
+
 Status Sampler::Complete() {
   while (!stop_.stop_requested()) {
     std::vector<mvcc::HistorySummary> all;
     for (DataCopy& copy : ListCopies(agents_.survey())) all.push_back(std::move(copy.history));
     for (const Snapshot& snapshot : snapshots_) all.push_back(*snapshot.history);
     const mvcc::SamplePoints points = mvcc::FindSamplePoints(all, done_);
-    if (points.empty()) return {};
-    WARDEN_RETURN_IF_ERROR(SampleAll(points));
+    if (!points.empty()) {
+      WARDEN_RETURN_IF_ERROR(SampleAll(points));
+    } else if (!SampleUndecidedCopies()) {
+      return {};
+    }
   }
   return {Code::kCancelled, "interrupted"};
 }

@@ -31,6 +31,8 @@ class Sampler {
   };
 
   Status SampleSnapshot(const Snapshot& snapshot, const mvcc::SamplePoints& points) const;
+  // Returns whether a state has new samples.
+  bool SampleUndecidedCopies();
   Status SampleAll(const mvcc::SamplePoints& points);
 
   AgentPool& agents_;

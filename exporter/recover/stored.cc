@@ -24,6 +24,9 @@ constexpr std::size_t kHistoriesMax = 3;
 constexpr Seconds kAnswerTime{15};
 // A cluster that has worked for so long since it went back has probably done so on purpose.
 constexpr Seconds kAccidentAgeMax{24 * 3600};
+constexpr const char* kUsualBackupRoot = "/var/lib/etcd-warden";
+// A copy that is only compared must leave room for the snapshots of the recovery itself.
+constexpr std::uint64_t kSnapshotsOfRoom = 4;
 
 BackupState StateOfBackup(const backup::Manifest& backup) {
   BackupState state{.destination = {},
@@ -81,10 +84,26 @@ bool IsReplacedByRestore(const ClusterSurvey& survey, const BackupState& state,
          std::ranges::count(state.successors, later_id) > 0;
 }
 
+// Whether the state belongs to the cluster of `others`, and none of them has reached it. A host
+// that was down during a restore can be ahead in a history that has been replaced, which does not
+// count.
+bool IsAheadOfAll(const BackupState& state, const std::vector<BackupState>& others,
+                  const backup::Lineage& lineage) {
+  const std::uint64_t id = state.history.cluster_id.value_or(0);
+  bool is_related = false;
+  for (const BackupState& other : others) {
+    const std::uint64_t other_id = other.history.cluster_id.value_or(0);
+    const bool is_passed = other.revision() >= state.revision() || !other.successors.empty();
+    if (other_id == id && is_passed) return false;
+    is_related = is_related || other_id == id || lineage.AreRelated(other_id, id);
+  }
+  return is_related;
+}
+
 }  // namespace
 
 std::vector<BackupState> DirectBackupStore::ListHistories(
-    const std::string& destination, const recovery_point::ArchivedStates& archive,
+    const std::string& destination, recovery_point::ArchivedStates& archive,
     const std::vector<backup::Manifest>& backups) {
   const archive::ArchiveReader& reader = archive.reader();
   const WallTime now = env_.clock.Now();
@@ -121,8 +140,9 @@ std::vector<BackupState> DirectBackupStore::ListHistories(
     state.successors = archive.SuccessorsOf(whole.cluster_id, state.time);
     state.is_highest = std::ranges::all_of(
         found, [&](const BackupState& later) { return later.revision() < state.revision(); });
-    sources_.push_back({destination, whole.id, is_apart ? nullptr : &reader, era,
-                        options_.cluster.backup->directory / Files::Path(whole.file).filename()});
+    sources_.push_back({destination, is_apart ? nullptr : &reader, era,
+                        options_.cluster.backup->directory / Files::Path(whole.file).filename(),
+                        &archive, whole});
     reached[era] = state.revision();
     found.push_back(std::move(state));
   }
@@ -170,6 +190,7 @@ void DirectBackupStore::List(ClusterSurvey& survey) {
     if (listed.ok()) continue;
     survey.empty_stores.push_back({place, listed.WithCause(ToSingleLine(listed.cause()))});
   }
+  if (!options_.destination_arguments.empty()) return AddNewerStatesOfHost(survey);
   const Files::Path& catalogue = options_.cluster.backup->directory;
   const auto acting = Enter();
   if (!acting.ok()) return;  // ListStore has reported it
@@ -181,6 +202,78 @@ void DirectBackupStore::List(ClusterSurvey& survey) {
   const auto record =
       backup::LoadLossRecord(env_.files, catalogue).IgnoreError("AddLoss reports it");
   if (record) survey.loss = record->loss;
+}
+
+// A destination lags behind the daemon that uploads to it. Where both have the same state, the
+// destination is used, as the operator has asked.
+void DirectBackupStore::AddNewerStatesOfHost(ClusterSurvey& survey) {
+  auto options = std::make_unique<Options>();
+  options->cluster.name = options_.cluster.name;
+  config::BackupConfig& backup = options->cluster.backup.emplace();
+  backup.directory = Files::Path(kUsualBackupRoot) / options_.cluster.name;
+  backup.manifest_key_file = options_.cluster.backup.value().manifest_key_file;
+  backup.archive.emplace();
+  if (Exists(env_.files, backup.directory).IgnoreError("this user cannot use it") != true) return;
+
+  auto store = std::make_unique<DirectBackupStore>(*options, env_);
+  ClusterSurvey found;
+  found.now = env_.clock.Now();
+  store->List(found);
+  DropObsoleteStates(found, {});
+  for (const UnusableStore& each : found.empty_stores) {
+    if (each.failure.ok()) continue;
+    env_.progress.Note(fmt::format("warning: {} may have newer backups: {}",
+                                   backup.directory.string(), each.failure.message()));
+  }
+  std::erase_if(found.states, [&](const BackupState& state) {
+    return !IsAheadOfAll(state, survey.states, found.lineage);
+  });
+  if (found.states.empty()) return;
+
+  env_.progress.Note(fmt::format("also using the backups in {}, which are newer than the copies",
+                                 backup.directory.string()));
+  for (BackupState& state : found.states) {
+    const auto is_later_cluster = [&](const BackupState& other) {
+      return other.history.cluster_id != state.history.cluster_id && other.time > state.time;
+    };
+    state.is_latest = state.is_latest && std::ranges::none_of(survey.states, is_later_cluster);
+    is_latest_on_host_ = is_latest_on_host_ || state.is_latest;
+  }
+  for (BackupState& state : survey.states) state.is_latest = state.is_latest && !is_latest_on_host_;
+  survey.states.insert(survey.states.begin(), found.states.begin(), found.states.end());
+  survey.lineage = found.lineage;
+  host_options_ = std::move(options);
+  host_ = std::move(store);
+}
+
+DirectBackupStore* DirectBackupStore::DelegateFor(const BackupState& state) const {
+  return state.destination.empty() ? host_.get() : nullptr;
+}
+
+Result<restore::Plan> DirectBackupStore::CreatePlan(restore::PlanOptions wanted,
+                                                    const std::string& /*daemon*/) {
+  const recovery_point::Request& request = wanted.source;
+  if (!host_ || !recovery_point::NamesBackup(request.source)) {
+    return restore::CreatePlan(std::move(wanted), env_);
+  }
+  restore::PlanOptions local = wanted;
+  local.source.cluster = &host_options_->cluster;
+  local.source.destination.clear();
+  if (request.destination.empty()) return restore::CreatePlan(std::move(local), env_);
+
+  const bool wants_newest = request.source == recovery_point::kLatest && !request.target.given();
+  if (wants_newest && is_latest_on_host_) {
+    Result<restore::Plan> plan = restore::CreatePlan(std::move(local), env_);
+    if (plan.ok() || env_.stop.stop_requested()) return plan;
+    env_.progress.Note("RISK the newer backups on this host are not used: " +
+                       plan.error().message());
+    return restore::CreatePlan(std::move(wanted), env_);
+  }
+  Result<restore::Plan> plan = restore::CreatePlan(std::move(wanted), env_);
+  if (plan.ok() || wants_newest || env_.stop.stop_requested()) return plan;
+  Result<restore::Plan> here = restore::CreatePlan(std::move(local), env_);
+  if (here.ok()) return here;
+  return plan.error().WithCause(plan.error().cause() + "; on this host: " + here.error().cause());
 }
 
 Result<ActAsOwner> DirectBackupStore::Enter() const {
@@ -201,9 +294,9 @@ void DirectBackupStore::AddLoss(ClusterSurvey& survey, WallTime asked) const {
   if (!loss.ok()) survey.empty_stores.push_back({"", loss.error()});
 }
 
-const DirectBackupStore::Source& DirectBackupStore::SourceOf(const BackupState& state) const {
+DirectBackupStore::Source& DirectBackupStore::SourceOf(const BackupState& state) {
   return *std::ranges::find_if(sources_, [&](const Source& each) {
-    return each.destination == state.destination && each.backup_id == state.backup_id;
+    return each.destination == state.destination && each.backup.id == state.backup_id;
   });
 }
 
@@ -220,7 +313,9 @@ Status DirectBackupStore::ForEachRecord(
   // A damaged file does not end the walk, because the others can still show a difference.
   Status read = base.keys().ForEach(visit_entry, env_.stop);
   if (source.reader == nullptr) return read;
-  for (const archive::History::Part& part : archive::History(*source.reader, source.era).Parts()) {
+  const archive::History history(*source.reader, source.era);
+  history.Prefetch(last, archive::kEndOfArchive).IgnoreError("reading a segment reports it");
+  for (const archive::History::Part& part : history.Parts()) {
     if (part.last <= last || env_.stop.stop_requested()) continue;
     const Result<archive::Segment> segment = source.reader->Read(*part.file);
     if (read.ok()) read = segment.status();
@@ -236,9 +331,45 @@ Status DirectBackupStore::ForEachRecord(
   return read;
 }
 
+bool DirectBackupStore::Download(const BackupState& state) {
+  if (state.destination.empty()) return false;
+  Source& source = SourceOf(state);
+  const auto is_same_cluster = [&](const Source& each) {
+    return each.backup.cluster_id == source.backup.cluster_id;
+  };
+  // The backup directory is listed first, and one destination is enough.
+  const bool is_first =
+      std::ranges::find_if(sources_, is_same_cluster)->destination == state.destination;
+  if (!is_first || (host_ && std::ranges::any_of(host_->sources_, is_same_cluster))) return false;
+  if (std::exchange(source.is_download_tried, true)) return false;
+
+  const auto download = [&]() -> Status {
+    WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, Enter());
+    WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free_bytes,
+                            env_.files.FreeBytes(ScratchDirectory()));
+    if (free_bytes / kSnapshotsOfRoom < source.backup.size_bytes) {
+      return {Code::kResourceExhausted, ScratchDirectory().string() + " has too little free space",
+              "set TMPDIR to a directory with more space"};
+    }
+    WARDEN_ASSIGN_OR_RETURN(const archive::Base base, source.states->OpenBase(source.backup));
+    source.file = source.states->DirectoryOf(base) / base.manifest.file;
+    source.is_downloaded = true;
+    return {};
+  };
+  const Status downloaded = download();
+  if (!downloaded.ok()) {
+    env_.progress.Note(fmt::format("warning: the members were not compared with backup {}: {}",
+                                   state.backup_id, ToSingleLine(downloaded.message())));
+  }
+  return downloaded.ok();
+}
+
 std::optional<std::int64_t> DirectBackupStore::FindDifference(
     const BackupState& state, const std::vector<mvcc::RecordDigest>& records) {
-  if (!state.destination.empty()) return std::nullopt;
+  if (DirectBackupStore* other = DelegateFor(state)) return other->FindDifference(state, records);
+  const bool has_file =
+      state.destination.empty() || SourceOf(state).is_downloaded || Download(state);
+  if (!has_file) return std::nullopt;
   std::optional<std::int64_t> difference;
   const Status read = ForEachRecord(SourceOf(state), [&](const mvcc::Record& record) {
     const auto same =
@@ -253,6 +384,7 @@ std::optional<std::int64_t> DirectBackupStore::FindDifference(
 }
 
 void DirectBackupStore::Sample(const mvcc::SamplePoints& points, BackupState& state) {
+  if (DirectBackupStore* other = DelegateFor(state)) return other->Sample(points, state);
   const Source& source = SourceOf(state);
   const auto acting = Enter();
   if (!acting.ok()) return;

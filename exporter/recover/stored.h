@@ -23,12 +23,10 @@ class DirectBackupStore final : public BackupStore {
   // Adds the data loss that `status` would report. `asked` is when the survey of the members began.
   void AddLoss(ClusterSurvey& survey, WallTime asked) const;
   void Sample(const mvcc::SamplePoints& points, BackupState& state) override;
+  bool Download(const BackupState& state) override;
   std::optional<std::int64_t> FindDifference(
       const BackupState& state, const std::vector<mvcc::RecordDigest>& records) override;
-  Result<restore::Plan> CreatePlan(restore::PlanOptions wanted,
-                                   const std::string& /*daemon*/) override {
-    return restore::CreatePlan(std::move(wanted), env_);
-  }
+  Result<restore::Plan> CreatePlan(restore::PlanOptions wanted, const std::string& daemon) override;
 
  private:
   struct OpenStore {
@@ -38,26 +36,37 @@ class DirectBackupStore final : public BackupStore {
   // Where the records of a state are.
   struct Source {
     std::string destination;
-    std::string backup_id;
     const archive::ArchiveReader* reader = nullptr;  // nullptr if it has another timeline
     archive::Era era;
     Files::Path file;  // in the backup directory; missing if only a destination has the backup
+    recovery_point::ArchivedStates* states = nullptr;
+    backup::Manifest backup = {};
+    bool is_download_tried = false;
+    bool is_downloaded = false;
   };
 
-  const Source& SourceOf(const BackupState& state) const;
+  Source& SourceOf(const BackupState& state);
+  // The store that has listed the state, if it is not this one.
+  DirectBackupStore* DelegateFor(const BackupState& state) const;
+  void AddNewerStatesOfHost(ClusterSurvey& survey);
   Result<ActAsOwner> Enter() const;
   // Visits the records of the backup, and then the later ones in the archive.
   Status ForEachRecord(const Source& source,
                        const std::function<void(const mvcc::Record&)>& visit) const;
   Status ListStore(const std::string& destination, bool has_other_place, ClusterSurvey& survey);
   std::vector<BackupState> ListHistories(const std::string& destination,
-                                         const recovery_point::ArchivedStates& archive,
+                                         recovery_point::ArchivedStates& archive,
                                          const std::vector<backup::Manifest>& backups);
 
   const Options& options_;
   const Env& env_;
   std::vector<OpenStore> stores_;
   std::vector<Source> sources_;
+  // If flags specify the destination: the usual backup directory of this host. It keeps its own
+  // configuration, so that its index of a destination is not mixed up with that of the flags.
+  std::unique_ptr<Options> host_options_;
+  std::unique_ptr<DirectBackupStore> host_;
+  bool is_latest_on_host_ = false;
 };
 
 // Removes the states that must not compete with the members' current data. States of an undone

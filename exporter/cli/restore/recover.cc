@@ -148,12 +148,20 @@ Status RefuseRecoveryInPod() {
                         : "run `" + tools + "/recover` as root on a control plane node"};
 }
 
+// The node's `recover` script always specifies the destination, even if it is unreachable.
+Status SuggestLocalBackups(const Status& failure, const RecoverFlags& flags) {
+  if (flags.destination.empty() || !offsite::IsAboutDestination(failure.code())) return failure;
+  Invocation local{.command = "recover", .runs_elsewhere = true};
+  if (flags.no_ssh) local.arguments = {"--no-ssh"};
+  return failure.AndRemedy({"if this host has backups, they can be used without it: ", local});
+}
+
 int RunRecover(Console& console, const RecoverFlags& flags) {
   setup::TargetScope scope{.uses_local_backups = true, .host_members = flags.ssh.NamedMembers()};
   if (!flags.ssh.given() && !flags.no_ssh && flags.distribution.empty())
     scope.containers = setup::ContainerUse::kControl;
   const auto target = flags.connection.Resolve(SystemClock(), console, scope);
-  if (!target.ok()) return Fail(console, kUsage, target.error());
+  if (!target.ok()) return Fail(console, kUsage, SuggestLocalBackups(target.error(), flags));
   if (RunsInChartPod() && !target->workload && flags.distribution.empty() && !FindProgram("ssh"))
     return Fail(console, kFailed, RefuseRecoveryInPod());
   Result<recover::Options> options = flags.ssh.Read(*target);
