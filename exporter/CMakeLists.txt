@@ -194,7 +194,7 @@ warden_module(backup
           prune.cc quarantine.cc queue.cc render.cc resources.cc restore_record.cc transitions.cc reliance.cc
           retention.cc revision_marks.cc save.cc schedule.cc schedule_store.cc summary.cc summary_cache.cc
           compress.cc inconsistent_members.cc legacy_text.cc local_forms.cc reclaimer.cc spread.cc timeline.cc
-          trouble.cc worker.cc erase.cc)
+          trouble.cc worker.cc erase.cc last_writes.cc locations.cc)
 
 warden_module(offsite
   LAYER stores
@@ -206,7 +206,8 @@ warden_module(offsite
           preflight.cc rclone.cc rclone_batch.cc rclone_errors.cc rebuild.cc relocate.cc render.cc share.cc store.cc trust.cc
           unpacked.cc rclone_process.cc round_trip.cc stall_guard.cc storage_variables.cc url.cc zstd.cc
           file_versions.cc files_collection.cc
-          host_exchange.cc hosts.cc sharing.cc azure_variables.cc copy_deletion.cc old_history.cc
+          host_exchange.cc hosts.cc sharing.cc azure_variables.cc copy_deletion.cc old_history.cc copy_pins.cc
+          stranded.cc
   LIBRARIES PkgConfig::ZSTD ZLIB::ZLIB)
 
 warden_module(host_files
@@ -228,7 +229,7 @@ warden_module(archive
           follower.cc history.cc index.cc inspector.cc keeper.cc leases.cc mass_deletion.cc merge.cc moment.cc
           moment_text.cc periods.cc proof.cc pulses.cc reader.cc recorder.cc remote.cc remote_records.cc render.cc
           retention.cc segment.cc settings.cc standing.cc store.cc stored_subject.cc time_search.cc upload.cc
-          scrub.cc segment_collection.cc shared.cc write_moment.cc)
+          relocate.cc scrub.cc segment_collection.cc shared.cc write_moment.cc)
 
 warden_module(recovery_point
   LAYER stores
@@ -411,6 +412,7 @@ warden_module(cli
   USES app backup base config datadir diagnosis doctor drill etcd health history host_files http keys kubernetes machine manual metrics
        mvcc offsite recover recovery_point restore salvage setup snapshot upkeep workload
   SOURCES backup/adopt.cc backup/assemble.cc backup/drill.cc backup/list.cc backup/offsite.cc backup/pin.cc
+          backup/unknown_backup.cc
           backup/prune.cc backup/ranges.cc backup/release.cc backup/show.cc backup/take.cc backup/verify.cc
           cluster/alarm_list.cc cluster/defragment.cc cluster/doctor.cc cluster/endpoint.cc cluster/health.cc
           cluster/maintenance.cc

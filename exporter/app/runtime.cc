@@ -11,7 +11,7 @@
 #include "exporter/base/host.h"
 #include "exporter/drill/drill.h"
 #include "exporter/drill/programs.h"
-#include "exporter/offsite/offload.h"
+#include "exporter/offsite/stranded.h"
 
 namespace warden::app {
 namespace {
@@ -275,8 +275,12 @@ void Runtime::Start(const Runtime* previous) {
     if (!cluster->worker) continue;
     if (is_new) {
       StartIdleObserver(*cluster, env().clock, stop_token());
-      offsite::ReportRemovedDestinations(offsite::CopySourceOf(cluster->config),
-                                         cluster->config.backup->destinations, env());
+      const Status set_aside =
+          offsite::SetRemovedIndexesAside(*cluster->config.backup, env().files);
+      if (!set_aside.ok()) {
+        env().log.Log(LogLevel::kWarn, "the copies at a removed destination are still listed",
+                      {{"etcd_cluster", cluster->config.name}, {"error", set_aside}});
+      }
     }
     if (previous != nullptr && previous->Uses(*cluster->worker)) {
       if (is_new) cluster->worker->Use(MakeSettings(*cluster));

@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include "exporter/backup/add_pin.h"
 #include "exporter/backup/local_forms.h"
 #include "exporter/backup/marks.h"
 #include "exporter/base/record_store.h"
@@ -69,13 +70,6 @@ Status Delete(Files& files, const Files::Path& directory, const std::string& id)
   return RemoveRest(files, directory, id);
 }
 
-// All operators pin under one name, so only the reason tells their pins apart.
-bool ReplacesHold(const Hold& added, const Hold& earlier) {
-  const bool lasts_longer = added.until && (!earlier.until || *earlier.until > *added.until);
-  const bool has_other_reason = !earlier.reason.empty() && earlier.reason != added.reason;
-  return earlier.by == added.by && !(lasts_longer && has_other_reason);
-}
-
 }  // namespace
 
 std::string DeletedManifestName(std::string_view id) {
@@ -138,10 +132,8 @@ Result<Manifest> ChangeManifest(Files& files, const Files::Path& directory, cons
 
 Result<Manifest> Pin(Files& files, const Files::Path& directory, const std::string& id,
                      const Hold& hold) {
-  return ChangeManifest(files, directory, id, [&](Manifest& manifest) {
-    std::erase_if(manifest.holds, [&](const Hold& each) { return ReplacesHold(hold, each); });
-    manifest.holds.push_back(hold);
-  });
+  return ChangeManifest(files, directory, id,
+                        [&](Manifest& manifest) { AddPin(manifest.holds, hold); });
 }
 
 Result<Manifest> Unpin(Files& files, const Files::Path& directory, const std::string& id) {

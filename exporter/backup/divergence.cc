@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "exporter/backup/catalogue.h"
+#include "exporter/backup/last_writes.h"
+#include "exporter/backup/locations.h"
 #include "exporter/backup/transitions.h"
 #include "exporter/mvcc/history_summary.h"
 #include "exporter/mvcc/key_space.h"
@@ -85,6 +87,13 @@ class BackupComparison {
     return true;
   }
 
+  Result<bool> ContradictsCopy(const std::string& id, const DigestKeys& keys) const {
+    WARDEN_RETURN_IF_ERROR(later_.status());
+    WARDEN_ASSIGN_OR_RETURN(const mvcc::Answer continues,
+                            ContinuesCopy(later_->keys, files_, directory_, id, keys));
+    return continues == mvcc::Answer::kNo;
+  }
+
  private:
   Files& files_;
   const Files::Path& directory_;
@@ -97,7 +106,8 @@ class BackupComparison {
 Result<std::optional<diagnosis::DataMark>> FindContradictedBackup(Files& files,
                                                                   const Files::Path& directory,
                                                                   const Summary& summary,
-                                                                  const LossRecord& record) {
+                                                                  const LossRecord& record,
+                                                                  const DigestKeys& keys) {
   using diagnosis::DataMark;
   const Manifest& newest = summary.newest_good.value();
   const DataMark found{.cluster_id = newest.cluster_id,
@@ -106,16 +116,25 @@ Result<std::optional<diagnosis::DataMark>> FindContradictedBackup(Files& files,
   BackupComparison comparison(files, directory, newest.id);
   const WallTime since = FindLegacyStart(files, directory, found.cluster_id, found.at);
   int compared = 0;
-  for (const Brief& backup : summary.backups) {
+  int compared_copies = 0;
+  for (const Brief& backup : ListOwnBackups(files, directory, summary)) {
     if (backup.id == newest.id || !backup.verified() || backup.is_assembled) continue;
     const DataMark before{.cluster_id = backup.cluster_id,
                           .revision = backup.revision.value_or(0),
                           .at = backup.created};
-    if (before.cluster_id != found.cluster_id || !record.Counts(before) || before.at < since) break;
-    if (backup.local.form == LocalForm::kOffloaded) continue;
-    if (++compared > kComparedBackupsMax) break;
+    const bool is_offsite = backup.local.form == LocalForm::kOffloaded;
+    if (before.cluster_id != found.cluster_id || !record.Counts(before) || before.at < since) {
+      if (summary.Find(backup.id) != nullptr) break;
+      compared_copies = kComparedBackupsMax;  // older local backups may still count
+      continue;
+    }
+    // Copies have their own limit, because comparing with a file is conclusive more often.
+    if (is_offsite && (before.at > newest.created || ++compared_copies > kComparedBackupsMax))
+      continue;
+    if (!is_offsite && ++compared > kComparedBackupsMax) break;
 
-    const Result<bool> differs = comparison.Contradicts(backup.id, before.revision);
+    const Result<bool> differs = is_offsite ? comparison.ContradictsCopy(backup.id, keys)
+                                            : comparison.Contradicts(backup.id, before.revision);
     // Damaged and missing backups are reported elsewhere, and must not block retention.
     const Code code = differs.status().code();
     const bool is_no_database = code == Code::kInvalidArgument || code == Code::kUnimplemented;

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "exporter/backup/locations.h"
 #include "exporter/base/record_store.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
@@ -33,21 +34,28 @@ Result<LocalFile> CheckCompressedForm(Files& files, const Files::Path& path) {
                 "try to unpack it with `zstd -d`");
 }
 
-Result<LocalFile> CheckOffloadedForm(Files& files, const Files::Path& path) {
-  WARDEN_ASSIGN_OR_RETURN(const auto marker, LoadRecord<OffloadMarker>(files, path));
-  if (marker.lost.empty()) return LocalFile{.form = LocalForm::kOffloaded};
+struct OffloadMarker {
+  std::string destination;
+
+  void ListFields(RecordFields& fields) {
+    fields("destination", destination);
+    std::string unused;  // earlier versions require the field
+    fields("lost", unused, Presence::kAdded);
+  }
+};
+
+Result<LocalFile> CheckOffloadedForm(Files& files, const Files::Path& directory,
+                                     const std::string& id) {
+  WARDEN_ASSIGN_OR_RETURN(const auto destinations, LocateOffloaded(files, directory, id));
+  if (!destinations.empty()) return LocalFile{.form = LocalForm::kOffloaded};
   return Status(Code::kDataLoss,
-                fmt::format("the backup is lost: it was stored only at {}, and that copy {}",
-                            marker.destination, marker.lost),
-                "bring the copy back, or delete the manifest and " + path.filename().string());
+                "the backup is stored only off-site, and no destination is known to have an intact "
+                "copy",
+                Remedy("if one has, run ", {"backup rebuild"})
+                    .Then({"; to give the backup up, run ", {"backup delete", {id}}}));
 }
 
 }  // namespace
-
-void OffloadMarker::ListFields(RecordFields& fields) {
-  fields("destination", destination);
-  fields("lost", lost);
-}
 
 std::string LocalFileName(std::string_view id, LocalForm form) {
   std::string name = SnapshotName(id);
@@ -67,7 +75,7 @@ Result<LocalFile> FindLocalFile(Files& files, const Files::Path& directory, cons
     const Files::Path path = directory / LocalFileName(id, form);
     if (form == LocalForm::kPlain) return CheckPlainForm(files, path, size_bytes);
     if (form == LocalForm::kCompressed) return CheckCompressedForm(files, path);
-    return CheckOffloadedForm(files, path);
+    return CheckOffloadedForm(files, directory, id);
   };
   // A backup moves through the forms in this order, so a concurrent change cannot hide it.
   for (const LocalForm form :
@@ -78,19 +86,35 @@ Result<LocalFile> FindLocalFile(Files& files, const Files::Path& directory, cons
   return Status(Code::kNotFound, "the snapshot file " + SnapshotName(id) + " is missing");
 }
 
-Result<OffloadMarker> FindOffloadMarker(Files& files, const Files::Path& directory,
-                                        const std::string& id) {
-  for (const LocalForm form : {LocalForm::kPlain, LocalForm::kCompressed}) {
-    WARDEN_ASSIGN_OR_RETURN(const bool exists, Exists(files, directory / LocalFileName(id, form)));
-    if (exists) return Status(Code::kNotFound, "backup " + id + " has a local snapshot file");
-  }
-  return LoadRecord<OffloadMarker>(files, directory / LocalFileName(id, LocalForm::kOffloaded));
+bool IsOffloaded(Files& files, const Files::Path& directory, const std::string& id) {
+  const auto exists = [&](LocalForm form) {
+    return Exists(files, directory / LocalFileName(id, form))
+        .IgnoreError("opening the snapshot then reports the problem");
+  };
+  return exists(LocalForm::kPlain) == false && exists(LocalForm::kCompressed) == false &&
+         exists(LocalForm::kOffloaded) == true;
 }
 
-bool IsOffloaded(Files& files, const Files::Path& directory, const std::string& id) {
-  return FindOffloadMarker(files, directory, id)
-      .IgnoreError("opening the snapshot then reports the problem")
-      .has_value();
+Result<std::vector<std::string>> LocateOffloaded(Files& files, const Files::Path& directory,
+                                                 const std::string& id) {
+  WARDEN_ASSIGN_OR_RETURN(
+      const auto marker,
+      LoadRecord<OffloadMarker>(files, directory / LocalFileName(id, LocalForm::kOffloaded)));
+  WARDEN_ASSIGN_OR_RETURN(const auto copies, ListIndexedCopies(files, directory, id));
+  std::vector<std::string> destinations;
+  for (const auto& [destination, copy] : copies) {
+    // With write-only credentials, nobody would notice that a copy is gone.
+    const bool was_verified = destination == marker.destination || !copy.stored->proof.empty();
+    if (was_verified) destinations.push_back(destination);
+  }
+  return destinations;
+}
+
+Status ReplaceWithMarker(Files& files, const Files::Path& directory, const std::string& id,
+                         const std::string& destination) {
+  WARDEN_RETURN_IF_ERROR(SaveRecord(files, directory / LocalFileName(id, LocalForm::kOffloaded),
+                                    OffloadMarker{destination}));
+  return RemoveOtherForms(files, directory, id, LocalForm::kOffloaded);
 }
 
 Result<bool> HasCompressedFile(Files& files, const Files::Path& directory, const std::string& id) {

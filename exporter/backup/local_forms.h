@@ -12,31 +12,29 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "exporter/backup/manifest.h"
 #include "exporter/base/files.h"
 
 namespace warden::backup {
 
-struct OffloadMarker {
-  std::string destination;
-  std::string lost = {};  // what is wrong with the copy, such as "is missing"; empty if nothing
-
-  void ListFields(RecordFields& fields);
-};
-
 std::string LocalFileName(std::string_view id, LocalForm form);
 std::string FormName(LocalForm form);  // "plain", "compressed", "off-site"
 
-// Fails if the snapshot is missing or truncated, or if its only copy is lost.
+// Fails if the snapshot is missing or truncated, or if it is offloaded and no copy is known.
 Result<LocalFile> FindLocalFile(Files& files, const Files::Path& directory, const std::string& id,
                                 std::uint64_t size_bytes);
 
-// kNotFound unless the marker is all that is left of the snapshot.
-Result<OffloadMarker> FindOffloadMarker(Files& files, const Files::Path& directory,
-                                        const std::string& id);
-// Also true if the copy is lost.
+// Whether the marker is all that is left of the snapshot. Also true if no copy is left.
 bool IsOffloaded(Files& files, const Files::Path& directory, const std::string& id);
+// The destinations that are known to have an offloaded backup. kNotFound: it has no marker.
+Result<std::vector<std::string>> LocateOffloaded(Files& files, const Files::Path& directory,
+                                                 const std::string& id);
+// Replaces the snapshot with a marker, once its copy at `destination` has been verified. The caller
+// holds the lock for changes.
+Status ReplaceWithMarker(Files& files, const Files::Path& directory, const std::string& id,
+                         const std::string& destination);
 
 // False if there is no "<id>.db.zst", or if it lacks our seek table, as one that a user made does.
 Result<bool> HasCompressedFile(Files& files, const Files::Path& directory, const std::string& id);

@@ -117,7 +117,8 @@ Status SaveLossRecord(Files& files, const Files::Path& directory, const LossReco
   return SaveRecord(files, directory / kLossName, record);
 }
 
-Status UpdateLossRecord(Files& files, const Files::Path& directory, WallTime now) {
+Status UpdateLossRecord(Files& files, const Files::Path& directory, WallTime now,
+                        const Files::Path& manifest_key_file) {
   WARDEN_ASSIGN_OR_RETURN(LossRecord record, LoadLossRecord(files, directory));
   const auto cache = SummaryCache::Of(files, directory);
   WARDEN_ASSIGN_OR_RETURN(SummaryPtr summary, cache->Read(Freshness::kNames));
@@ -134,8 +135,9 @@ Status UpdateLossRecord(Files& files, const Files::Path& directory, WallTime now
   if (record.loss || !record.Counts(found) || !record.Counts({.at = newest.created})) return {};
   WARDEN_ASSIGN_OR_RETURN(record.loss, FindOpenLoss(files, directory, found));
   if (!record.loss) {
+    WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(manifest_key_file));
     WARDEN_ASSIGN_OR_RETURN(const auto contradicted,
-                            FindContradictedBackup(files, directory, *summary, record));
+                            FindContradictedBackup(files, directory, *summary, record, keys));
     if (!contradicted) return {};
     record.loss = {.before = *contradicted,
                    .found = found,

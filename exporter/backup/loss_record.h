@@ -50,8 +50,10 @@ Result<LossRecord> LoadLossRecord(Files& files, const Files::Path& directory);
 Status SaveLossRecord(Files& files, const Files::Path& directory, const LossRecord& record);
 
 // Records a loss that the newest backup shows against the earlier ones. Without a daemon, nothing
-// else does this. Backups dated after `now` are not the newest.
-Status UpdateLossRecord(Files& files, const Files::Path& directory, WallTime now = WallTime::max());
+// else does this. Backups dated after `now` are not the newest. Off-site backups are
+// compared only with the file of the keys that signed them.
+Status UpdateLossRecord(Files& files, const Files::Path& directory, WallTime now = WallTime::max(),
+                        const Files::Path& manifest_key_file = {});
 
 // Records a loss that the newest backup shows against the copy of a backup that this directory has
 // not taken: the directory can have been lost together with the data.

@@ -180,7 +180,8 @@ Result<std::vector<ReclaimStep>> Reclaimer::Plan(const disk::Space& space) {
 Status Reclaimer::CheckLossBeforeFirstStep() const {
   if (occasion_ == Occasion::kBeforeSnapshot) return {};  // the caller has asked the member
   if (occasion_ == Occasion::kAfterBackup) {
-    return UpdateLossRecord(context_.env.files, context_.directory, context_.env.clock.Now());
+    return UpdateLossRecord(context_.env.files, context_.directory, context_.env.clock.Now(),
+                            context_.config.manifest_key_file);
   }
   WARDEN_ASSIGN_OR_RETURN(const SummaryPtr summary, ReadCurrentSummary(context_));
   const std::optional<Manifest>& newest = summary->newest_good;

@@ -10,7 +10,7 @@
 #include "exporter/doctor/service.h"
 #include "exporter/http/listen.h"
 #include "exporter/offsite/preflight.h"
-#include "exporter/offsite/relocate.h"
+#include "exporter/offsite/stranded.h"
 
 namespace warden::doctor {
 namespace {

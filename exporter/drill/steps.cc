@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "exporter/backup/catalogue.h"
-#include "exporter/backup/local_forms.h"
 #include "exporter/backup/manifest.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/backup/summary_cache.h"
@@ -22,6 +21,7 @@
 #include "exporter/mvcc/hashes.h"
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/store.h"
+#include "exporter/recovery_point/catalog.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/snapshot/stored_file.h"
 #include "exporter/snapshot/verify.h"
@@ -54,16 +54,21 @@ std::uint64_t Bounded(std::uint64_t snapshot_bytes) {
   return std::min(snapshot_bytes, kSnapshotBytesMax);
 }
 
-Result<ChosenBackup> ChooseCopyOfOffloaded(const DrillRequest& request, const std::string& id,
-                                           const Env& env) {
-  const config::BackupConfig& config = request.backup;
-  WARDEN_ASSIGN_OR_RETURN(const auto marker,
-                          backup::FindOffloadMarker(env.files, config.directory, id));
-  WARDEN_ASSIGN_OR_RETURN(const auto copies, FindCopies(env.files, config, marker.destination));
-  WARDEN_ASSIGN_OR_RETURN(ChosenBackup chosen, ChooseNamedCopy(copies, id, env.clock.Now()));
+// For a backup that has no local file. "latest" is the newest copy at any destination.
+Result<ChosenBackup> ChooseFromCatalog(const DrillRequest& request, const Env& env) {
+  const recovery_point::Catalog catalog(request.backup, env.files);
+  const Result<backup::Manifest> found = catalog.Find(request.backup_id, env);
+  if (!found.ok()) return found.error();
+  const recovery_point::Destinations destinations = catalog.DestinationsFor(found->id);
+  if (destinations.empty() || found->local.form != backup::LocalForm::kOffloaded) {
+    return Status(Code::kNotFound, "no destination has backup " + found->id);
+  }
+  WARDEN_ASSIGN_OR_RETURN(const auto copies,
+                          FindCopies(env.files, request.backup, destinations.front()->name));
+  WARDEN_ASSIGN_OR_RETURN(ChosenBackup chosen, ChooseNamedCopy(copies, found->id, env.clock.Now()));
   if (CanOpen(chosen.backup, request.drill)) return chosen;
   return Status(Code::kInvalidArgument,
-                "backup " + id + " is stored only off-site, and the copy is encrypted",
+                "backup " + found->id + " is stored only off-site, and the copy is encrypted",
                 "add --identity FILE with recovery.key or another private key for it");
 }
 
@@ -158,12 +163,14 @@ Status DrillSteps::CheckManifest() {
 Result<ChosenBackup> DrillSteps::ChooseBackup() {
   if (request_.backup_id.empty()) return ChooseByRota();
   if (request_.destination.empty()) {
-    WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing,
-                            backup::ListAbridged(context_.env.files, request_.backup.directory));
-    WARDEN_ASSIGN_OR_RETURN(ChosenBackup chosen, ChooseNamed(listing.backups, request_.backup_id,
-                                                             context_.env.clock.Now()));
-    if (chosen.backup.local.form != backup::LocalForm::kOffloaded) return chosen;
-    return ChooseCopyOfOffloaded(request_, chosen.backup.id, context_.env);
+    WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr summary,
+                            backup::SummaryCache::Of(context_.env.files, request_.backup.directory)
+                                ->Read(backup::Freshness::kNames));
+    Result<ChosenBackup> local = ChooseNamed(summary->Expand(recovery_point::CountsAsLocal),
+                                             request_.backup_id, context_.env.clock.Now());
+    if (local.status().code() != Code::kNotFound) return local;
+    Result<ChosenBackup> copy = ChooseFromCatalog(request_, context_.env);
+    return copy.status().code() == Code::kNotFound ? local : copy;
   }
   WARDEN_ASSIGN_OR_RETURN(const DestinationCopies copies,
                           FindCopies(context_.env.files, request_.backup, request_.destination));

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "exporter/archive/bases.h"
+#include "exporter/backup/last_writes.h"
+#include "exporter/backup/locations.h"
 #include "exporter/backup/restore_record.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/backup/transitions.h"
@@ -40,12 +42,39 @@ bool HasSameStart(const backup::LossRecord& one, const backup::LossRecord& other
   return one.settled == other.settled && HasSameBaseline(one, other);
 }
 
+// Returns a local backup with writes that the cluster was found to lack, since only those can show
+// that the data is back. If such a backup is off-site, the newest local one stands in for it,
+// provided that it has the same last writes. nullptr: there is none.
+Result<const backup::Brief*> FindWitness(Files& files, const Files::Path& directory,
+                                         const backup::Summary& summary, const DataLoss& loss,
+                                         const Files::Path& manifest_key_file) {
+  std::string offsite;
+  for (const backup::Brief& each : backup::ListOwnBackups(files, directory, summary)) {
+    const bool has_lost_writes = each.verified() && each.cluster_id == loss.before.cluster_id &&
+                                 each.created < loss.found.at &&
+                                 each.revision > loss.found.revision;
+    if (!has_lost_writes) continue;
+    if (each.local.form != backup::LocalForm::kOffloaded) return summary.Find(each.id);
+    if (offsite.empty()) offsite = each.id;
+  }
+  const backup::Brief* none = nullptr;
+  if (offsite.empty() || !summary.newest_good) return none;
+  const backup::Manifest& newest = *summary.newest_good;
+  WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(manifest_key_file));
+  WARDEN_ASSIGN_OR_RETURN(const auto file,
+                          archive::OpenSnapshotFile(files, directory / newest.file));
+  WARDEN_ASSIGN_OR_RETURN(const mvcc::Answer continues,
+                          backup::ContinuesCopy(*file.keys, files, directory, offsite, keys));
+  return continues == mvcc::Answer::kYes ? summary.Find(newest.id) : none;
+}
+
 }  // namespace
 
 DataWatch::DataWatch(const config::ClusterConfig& config, std::shared_ptr<etcd::Cluster> cluster,
                      Files& files, const Clock& clock, Logger& log)
     : name_(config.name),
       directory_(config.backup ? config.backup->directory : Files::Path()),
+      manifest_key_file_(config.backup ? config.backup->manifest_key_file : Files::Path()),
       options_(etcd::OptionsOf(config)),
       cluster_(std::move(cluster)),
       files_(files),
@@ -291,16 +320,12 @@ Result<bool> DataWatch::HasDataBack(const DataLoss& loss, const std::stop_token&
                             .IgnoreError("a backup is compared instead");
   if (archived && !archived->empty()) return cluster_has(*archived);
 
-  // Only a backup with writes that the cluster was found to lack can prove that they are back.
   WARDEN_ASSIGN_OR_RETURN(
       const backup::SummaryPtr summary,
       backup::SummaryCache::Of(files_, directory_)->Read(backup::Freshness::kNames));
-  const auto witness = std::ranges::find_if(summary->backups, [&](const backup::Brief& each) {
-    return each.verified() && each.cluster_id == loss.before.cluster_id &&
-           each.created < loss.found.at && each.revision > loss.found.revision &&
-           each.local.form != backup::LocalForm::kOffloaded;
-  });
-  if (witness == summary->backups.end()) return false;
+  WARDEN_ASSIGN_OR_RETURN(const backup::Brief* witness,
+                          FindWitness(files_, directory_, *summary, loss, manifest_key_file_));
+  if (witness == nullptr) return false;
   const Files::Path path = directory_ / backup::SnapshotName(witness->id);
   WARDEN_ASSIGN_OR_RETURN(const auto file, archive::OpenSnapshotFile(files_, path));
   const snapshot::AttestContext context{

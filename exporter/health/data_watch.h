@@ -73,6 +73,7 @@ class DataWatch {
 
   const std::string name_;
   const Files::Path directory_;  // empty: the cluster has no backups
+  const Files::Path manifest_key_file_;
   const etcd::ClusterOptions options_;
   const std::shared_ptr<etcd::Cluster> cluster_;
   Files& files_;

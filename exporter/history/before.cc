@@ -5,6 +5,7 @@
 
 #include "exporter/base/wording.h"
 #include "exporter/history/events.h"
+#include "exporter/recovery_point/search.h"
 
 namespace warden::history {
 namespace {
@@ -15,7 +16,8 @@ Result<std::unique_ptr<ChangeLog>> OpenLogUpTo(const recovery_point::Request& re
                           request.cluster->backup->archive && request.source == "latest";
   const SteadyTime end = env.clock.Steady() + Seconds(request.destination.empty() ? 3 : 15);
   while (true) {
-    WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<ChangeLog> log, OpenChangeLog(request, {}, env));
+    WARDEN_ASSIGN_OR_RETURN(std::unique_ptr<ChangeLog> log,
+                            OpenChangeLog(request, {}, env, UseOffsite::kIfNoLocalArchive));
     if (!has_daemon || log->LastRevision() >= revision || env.clock.Steady() >= end ||
         env.stop.stop_requested()) {
       return log;
@@ -85,39 +87,59 @@ std::string AdviseOnUnknownChanges(const ChangeLog& log, const EventSearch& sear
                                : "use --incident, or --from latest with --at-time");
 }
 
-}  // namespace
-
-Result<StateBefore> FindStateBefore(const recovery_point::Request& request,
-                                    const EventSearch& search, kubernetes::Selector& selector,
-                                    const kubernetes::EncryptionKeys& encryption, const Env& env) {
-  WARDEN_ASSIGN_OR_RETURN(const auto log, OpenLogUpTo(request, search.living_revision, env));
-  WARDEN_RETURN_IF_ERROR(DefineTypes(*log, encryption, selector));
+Result<StateBefore> SearchLog(ChangeLog& log, const recovery_point::Request& request,
+                              const EventSearch& search, kubernetes::Selector& selector,
+                              const kubernetes::EncryptionKeys& encryption, const Env& env) {
+  WARDEN_RETURN_IF_ERROR(DefineTypes(log, encryption, selector));
   std::vector<std::string> remarks;
-  Result<StateBefore> found = FindEvent(*log, request, search, selector, encryption, remarks);
+  Result<StateBefore> found = FindEvent(log, request, search, selector, encryption, remarks);
   const Status named = found.status().code() == Code::kNotFound && search.incident.empty()
-                           ? CheckNames(*log, kubernetes::NameCheck(selector))
+                           ? CheckNames(log, kubernetes::NameCheck(selector))
                            : Status();
-  for (const std::string& remark : log->remarks()) env.progress.Note(remark);
-  WARDEN_RETURN_IF_ERROR(log->damage());
+  for (const std::string& remark : log.remarks()) env.progress.Note(remark);
+  WARDEN_RETURN_IF_ERROR(log.damage());
   const std::int64_t since =
-      found.ok() ? found->request.target.revision.value_or(0) : log->LastRevision();
-  const std::string unknown = DescribeUnknownChanges(*log, since, search.living_revision);
+      found.ok() ? found->request.target.revision.value_or(0) : log.LastRevision();
+  const std::string unknown = DescribeUnknownChanges(log, since, search.living_revision);
   // A snapshot that the user has named is meant to be the whole history.
   if (!unknown.empty() && request.source == recovery_point::kLatest) {
     if (search.incident.empty()) {
       return Status(Code::kFailedPrecondition,
                     std::string("the last ") + (search.is_for_change ? "change" : "deletion") +
                         " is unknown, because " + unknown,
-                    AdviseOnUnknownChanges(*log, search));
+                    AdviseOnUnknownChanges(log, search));
     }
-    if (log->is_archive()) remarks.push_back(unknown + ", so the incident may include more keys");
+    if (log.is_archive()) remarks.push_back(unknown + ", so the incident may include more keys");
   } else if (found.ok() && search.incident.empty() && search.living_revision == 0) {
-    remarks.push_back("changes after revision " + std::to_string(log->LastRevision()) +
+    remarks.push_back("changes after revision " + std::to_string(log.LastRevision()) +
                       " are not available here");
   }
   WARDEN_RETURN_IF_ERROR(named);
   for (const std::string& remark : remarks) env.progress.Note(remark);
-  if (found.ok()) found->request.known_base = log->VerifiedBaseOf(since);
+  if (found.ok()) found->request.known_base = log.VerifiedBaseOf(since);
+  return found;
+}
+
+}  // namespace
+
+Result<StateBefore> FindStateBefore(const recovery_point::Request& request,
+                                    const EventSearch& search, kubernetes::Selector& selector,
+                                    const kubernetes::EncryptionKeys& encryption, const Env& env) {
+  // The event is usually recent, and must then not wait for a destination.
+  WARDEN_ASSIGN_OR_RETURN(auto log, OpenLogUpTo(request, search.living_revision, env));
+  Result<StateBefore> found = SearchLog(*log, request, search, selector, encryption, env);
+  const Code code = found.status().code();
+  const bool may_be_offsite = code == Code::kNotFound || code == Code::kDataLoss ||
+                              (code == Code::kFailedPrecondition && log->lacks_changes());
+  if (!may_be_offsite || !log->is_archive()) return found;
+  log.reset();
+  recovery_point::SearchOffsiteArchives(request, env, [&](const recovery_point::Request& narrowed) {
+    WARDEN_ASSIGN_OR_RETURN(const auto offsite, OpenChangeLog(narrowed, {}, env));
+    WARDEN_ASSIGN_OR_RETURN(StateBefore before,
+                            SearchLog(*offsite, narrowed, search, selector, encryption, env));
+    found = std::move(before);
+    return Status();
+  });
   return found;
 }
 

@@ -49,6 +49,8 @@ class ChangeLog {
   virtual bool is_archive() const { return false; }
   // False if the cluster was restored after the wanted period.
   bool is_latest_timeline() const { return is_latest_timeline_; }
+  // Whether the log lacks changes of the wanted period that a destination may have.
+  bool lacks_changes() const { return lacks_changes_; }
   // The revisions of the wanted period.
   const Revisions& wanted() const { return wanted_; }
   // All revisions that the log has, in ascending parts that can be read on their own.
@@ -84,12 +86,17 @@ class ChangeLog {
   std::vector<std::string> remarks_;
   Status damage_;
   bool is_latest_timeline_ = true;
+  bool lacks_changes_ = false;
 };
+
+// When the destinations are read too, unless the request names one.
+enum class UseOffsite { kIfIncomplete, kIfNoLocalArchive };
 
 // "latest" is the archive, or the newest backup if there is no archive. The target of the request
 // is ignored. The request and the environment outlive the log. Fails as recovery_point::Open.
 Result<std::unique_ptr<ChangeLog>> OpenChangeLog(const recovery_point::Request& request,
-                                                 const Period& period, const Env& env);
+                                                 const Period& period, const Env& env,
+                                                 UseOffsite use = UseOffsite::kIfIncomplete);
 
 // The two kinds of logs. The first returns null if there is no archive.
 Result<std::unique_ptr<ChangeLog>> OpenArchiveLog(const recovery_point::Request& request,

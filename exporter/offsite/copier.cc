@@ -16,7 +16,7 @@
 #include "exporter/offsite/host_exchange.h"
 #include "exporter/offsite/metadata_collection.h"
 #include "exporter/offsite/mounted.h"
-#include "exporter/offsite/offload.h"
+#include "exporter/offsite/stranded.h"
 #include "exporter/offsite/succession.h"
 
 namespace warden::offsite {
@@ -289,7 +289,6 @@ Status DestinationCopier::Work(const backup::Summary& local, ScrubPace pace, Cop
   backups.ReportUncachedLosses(local);
   const Status converged = Converge({&backups, &metadata}, round.destination.abilities());
   const Status saved = backups.SaveExpected(local);
-  const Status offloaded = ReconcileOffloaded(round);
   const Status published =
       IsAboutDestination(converged.code()) ? Status() : PublishHostRecord(round);
   if (round.listing && !IsAboutDestination(converged.code())) ledger.scrubbed = scrub.to;
@@ -302,7 +301,6 @@ Status DestinationCopier::Work(const backup::Summary& local, ScrubPace pace, Cop
   WARDEN_RETURN_IF_ERROR(listed);
   WARDEN_RETURN_IF_ERROR(converged);
   WARDEN_RETURN_IF_ERROR(saved);
-  WARDEN_RETURN_IF_ERROR(offloaded);
   WARDEN_RETURN_IF_ERROR(files.WithContext("copy the control plane files"));
   WARDEN_RETURN_IF_ERROR(published);
   return DropStaleEntries(local, round);
@@ -329,9 +327,7 @@ Result<CopyInspection> DestinationCopier::Verify(std::uint64_t bytes_max,
     for (CopyFault& fault : backups.ReportUncachedLosses(*local))
       inspection->faults.push_back(std::move(fault));
   }
-  const Status offloaded = ReconcileOffloaded(round);
   WARDEN_RETURN_IF_ERROR(store_.SaveLedger(round.ledger));
-  WARDEN_RETURN_IF_ERROR(offloaded);
   return inspection;
 }
 
@@ -369,6 +365,8 @@ Status DestinationCopier::ForgetOtherLocation(const backup::Summary& local, cons
   round.ledger = {};
   const auto left_behind = std::ranges::count_if(
       round.copies, [&](const auto& copy) { return !CanUpload(local.Find(copy.first)); });
+  WARDEN_RETURN_IF_ERROR(
+      SetIndexAside(round.files(), source_.directory, destination_.name, IndexEntries::kAll));
   for (const auto& copy : round.copies) WARDEN_RETURN_IF_ERROR(store_.Forget(copy.first));
   round.copies.clear();
   context_.env.log.Log(LogLevel::kWarn,

@@ -1,5 +1,6 @@
-// Backups whose snapshot is only at a destination. The manifest stays in the backup directory, next
-// to a marker (backup/local_forms.h), and the destinations keep their copies while it exists.
+// Removes a backup's local snapshot once a destination is certain to keep its copy. The manifest
+// stays, next to a marker (backup/local_forms.h), so local retention still decides how long the
+// backup is kept. In every other respect, the copy is an ordinary one.
 #pragma once
 
 #include <memory>
@@ -18,19 +19,5 @@ bool CanHoldOffloaded(const config::DestinationConfig& destination);
 std::shared_ptr<backup::Offloader> MakeOffloader(
     const CopySource& source, const std::vector<config::DestinationConfig>& destinations,
     const CopyContext& context);
-
-// Marks offloaded backups as lost if their copy at this destination is gone, and revives lost
-// backups that have an intact copy there. Call it after the round has handled damaged copies.
-Status ReconcileOffloaded(Round& round);
-
-// If the backup is offloaded elsewhere, verifies its copy at this destination and makes it the one
-// that counts. kFailedPrecondition: this destination cannot hold offloaded backups.
-Status RelyOnCopy(Round& round, const std::string& id);
-
-// Marks offloaded backups as lost if their destination is no longer configured, because nothing
-// checks those copies. Call it when a configuration takes effect. Failures are logged.
-void ReportRemovedDestinations(const CopySource& source,
-                               const std::vector<config::DestinationConfig>& destinations,
-                               const Env& env);
 
 }  // namespace warden::offsite

@@ -1,5 +1,5 @@
-// Moving to another destination: copies the backups that have no local file any more, and finds
-// those that a change of the configuration leaves behind.
+// Moving to another destination: copies what the daemon cannot upload, because it has no local
+// file. archive/relocate.h does the same for the archive.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@ struct Relocated {
 
 // Copies each backup that `from` has and `to` lacks, with its pins. Files are copied as they are
 // stored and one at a time, so this needs no private key, and local space for only one of them.
-// Offloaded backups then rely on `to`. Nothing changes at `from`. A preview only counts.
+// Nothing changes at `from`. A preview only counts.
 //
 // Run a DestinationCopier for `to` first, which checks and describes the destination. Fails with
 // kAborted while another process uploads there.
@@ -25,8 +25,10 @@ Result<Relocated> RelocateCopies(const CopySource& source, const config::Destina
                                  const config::DestinationConfig& to, bool is_preview,
                                  const CopyContext& context, const Deadline& deadline);
 
-// Returns a warning for each location that is no longer configured, and that has the only known
-// copy of a backup. Reads only the backup directory.
-std::vector<std::string> DescribeStranded(const config::BackupConfig& config, Files& files);
+// Copies the versions of the control plane files that `from` has and `to` lacks.
+Result<std::size_t> RelocateFileVersions(const CopySource& source,
+                                         const config::DestinationConfig& from,
+                                         const config::DestinationConfig& to, bool is_preview,
+                                         const CopyContext& context, const Deadline& deadline);
 
 }  // namespace warden::offsite

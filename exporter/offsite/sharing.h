@@ -33,6 +33,8 @@ class Sharing {
   // Why the rules neither count nor delete the copy, as far as other hosts are concerned, or "".
   std::string ExplainExemption(const std::string& id) const;
   bool CountsEveryHost() const;
+  // Whether another active host has uploaded the copy, and it continues this host's own uploads.
+  bool IsFromReplica(const std::string& id) const;
   bool WasPruned(const std::string& id) const { return pruned_.contains(id); }
   // Whether no other host will delete the copy if it becomes the only one.
   bool CanRelyOn(const std::string& id) const;

@@ -5,6 +5,7 @@
 
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/changes.h"
+#include "exporter/backup/locations.h"
 #include "exporter/base/record_store.h"
 #include "exporter/base/redact.h"
 
@@ -17,14 +18,11 @@ constexpr std::string_view kStateName = ".state";
 constexpr std::string_view kLedgerName = ".ledger";
 constexpr std::size_t kClaimsBytesMax = std::size_t{64} << 20;
 
-// No listing can show which copies were lost or found damaged, so they are also kept outside the
-// cache, in claims/<destination>.lost.
-struct LossReport {
-  std::map<std::string, std::string> lost = {};
+using backup::LossReport;
 
-  static Files::Path Beside(Files::Path claims) { return claims.replace_extension(".lost"); }
-  void ListFields(RecordFields& fields) { fields("lost", lost); }
-};
+Files::Path LossReportBeside(Files::Path claims) {
+  return claims.replace_extension(".lost");
+}
 
 void ListIdSet(RecordFields& fields, std::string_view key, std::set<std::string>& ids) {
   std::vector<std::string> list(ids.begin(), ids.end());
@@ -157,13 +155,13 @@ Ledger DestinationStore::ReadLedger() const {
       LoadRecord<Ledger>(*files_, directory_ / kLedgerName)
           .IgnoreError("with an empty ledger, the copies are unchecked and a check is due");
   if (ledger) return *std::move(ledger);
-  const auto report = LoadRecord<LossReport>(*files_, LossReport::Beside(claims_file_))
+  const auto report = LoadRecord<LossReport>(*files_, LossReportBeside(claims_file_))
                           .IgnoreError("it exists only after a loss");
   return {.lost = report.value_or(LossReport()).lost};
 }
 
 Status DestinationStore::SaveLedger(const Ledger& ledger) {
-  const Files::Path report = LossReport::Beside(claims_file_);
+  const Files::Path report = LossReportBeside(claims_file_);
   if (ledger.lost.empty()) {
     WARDEN_RETURN_IF_ERROR(RemoveIfThere(*files_, report));
   } else {

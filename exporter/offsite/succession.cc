@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "exporter/backup/last_writes.h"
 #include "exporter/backup/lineage.h"
 #include "exporter/backup/loss_record.h"
-#include "exporter/mvcc/history_summary.h"
 #include "exporter/snapshot/stored_file.h"
 #include "exporter/snapshot/verify.h"
 
@@ -89,11 +89,7 @@ Result<std::string> DigestLastWrites(Files& files, const Files::Path& snapshot,
   WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
   WARDEN_ASSIGN_OR_RETURN(const auto extent, snapshot::ExtentOf(state.size_bytes));
   WARDEN_ASSIGN_OR_RETURN(const auto space, mvcc::KeySpace::Open(*file, extent.database_bytes));
-  WARDEN_ASSIGN_OR_RETURN(const auto samples, mvcc::SampleRecords(space, {revision}, {}));
-  if (samples.records.empty() || samples.records.back().revision.main != revision) {
-    return std::string();
-  }
-  return keys.Make("last writes " + DumpJson(WriteRecord(samples)));
+  return backup::DigestLastWrites(space, revision, keys);
 }
 
 Result<Names> FindInheritedCopies(const Round& round, const backup::Summary& local) {

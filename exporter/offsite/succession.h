@@ -9,8 +9,7 @@
 
 namespace warden::offsite {
 
-// A digest of a local backup's last writes up to `revision`, or "" if they have been compacted.
-// It is keyed because the manifest of an encrypted copy must not help to guess values.
+// backup::DigestLastWrites of a snapshot file, or "" without keys.
 Result<std::string> DigestLastWrites(Files& files, const Files::Path& snapshot,
                                      std::int64_t revision, const DigestKeys& keys);
 

@@ -13,29 +13,21 @@
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/rebuild.h"
 #include "exporter/offsite/store.h"
-#include "exporter/recovery_point/copies.h"
+#include "exporter/recovery_point/catalog.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/other_clusters.h"
 #include "exporter/recovery_point/snapshot_file.h"
-#include "exporter/snapshot/stored_file.h"
 
 namespace warden::recovery_point {
 namespace {
 
-// Opens a backup in any form. Temporary files stay readable for as long as the base is open.
+// Opens a plain or compressed backup. Temporary files stay readable for as long as the base is
+// open.
 Result<archive::Base> OpenListedBase(const ArchiveAccess& access, const backup::Manifest& listed,
                                      const DigestKeys& keys, const Env& env) {
   const config::BackupConfig& config = *access.cluster.backup;
   Result<archive::Base> base =
       archive::OpenBase(env.files, config.directory, listed, keys, env.stop);
-  if (base.status().Is(snapshot::kOffloadedBackup)) {
-    WARDEN_ASSIGN_OR_RETURN(const auto scratch,
-                            TemporaryDirectory::Create(env.files, ScratchDirectory()));
-    const CopyRequest request{access.cluster, listed.id, access.fetch, scratch->path()};
-    WARDEN_ASSIGN_OR_RETURN(const backup::Manifest fetched, FetchOffloaded(request, env));
-    return archive::OpenBase(env.files, scratch->path(), fetched, keys, env.stop,
-                             access.fetch.verified.get());
-  }
   if (!base.ok() || listed.local.form != backup::LocalForm::kCompressed) return base;
 
   const auto unpacked =
@@ -191,10 +183,8 @@ Status ArchivedStates::AddCopies(std::vector<backup::Manifest>& all) {
     }
     if (own == here.end()) records_.ApplyMarks(all.emplace_back(copy.Expand()));
     if (own == here.end()) continue;
-    const backup::Manifest& local = *own->second;
-    const bool is_offloaded = local.verified() && local.local.form == backup::LocalForm::kOffloaded;
     // The copy of a backup that a drill has found damaged may be good.
-    if (is_offloaded || local.failed_drill()) replaced.emplace_back(own->second, &copy);
+    if (own->second->failed_drill()) replaced.emplace_back(own->second, &copy);
   }
   for (const auto& [backup, copy] : replaced) *backup = copy->Expand();
   std::ranges::stable_sort(all, std::greater(), &backup::Manifest::created);
@@ -206,7 +196,7 @@ Result<const std::vector<backup::Manifest>*> ArchivedStates::Backups() {
   std::vector<backup::Manifest> all;
   if (access_.reads_catalogue) {
     WARDEN_ASSIGN_OR_RETURN(const auto here, IfPresent(summary_->Read(backup::Freshness::kNames)));
-    if (here) all = (*here)->Expand();
+    if (here) all = (*here)->Expand(CountsAsLocal);
   }
   if (destination_ != nullptr) WARDEN_RETURN_IF_ERROR(AddCopies(all));
   const WallTime now = env_.clock.Now();

@@ -1,27 +1,63 @@
 #include "exporter/recovery_point/catalog.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "exporter/archive/bases.h"
 #include "exporter/backup/id_part.h"
 #include "exporter/backup/lineage.h"
+#include "exporter/backup/local_forms.h"
 #include "exporter/backup/summary_cache.h"
+#include "exporter/base/text.h"
+#include "exporter/metrics/instruments.h"
+#include "exporter/offsite/sharing.h"
 #include "exporter/offsite/store.h"
+#include "exporter/recovery_point/archived.h"
 #include "exporter/recovery_point/lookup.h"
 
 namespace warden::recovery_point {
+namespace {
+
+// The daemon lists a shared destination every five minutes.
+constexpr std::chrono::minutes kIndexAgeMax{10};
+
+Result<offsite::Round> ReadSharedDestination(const config::ClusterConfig& cluster,
+                                             const config::DestinationConfig& destination,
+                                             const offsite::CopyContext& context) {
+  const Env& env = context.env;
+  WARDEN_ASSIGN_OR_RETURN(offsite::Round round,
+                          offsite::Round::Begin(offsite::CopySourceOf(cluster), destination,
+                                                context, env.After(3 * kReportAnswerTime)));
+  const std::optional<WallTime>& listed = round.ledger.inspected;
+  const auto has_daemon = env.files.IsLocked(round.directory() / backup::kLockName)
+                              .IgnoreError("the destination is then asked");
+  if (has_daemon == true && listed && std::chrono::abs(round.now() - *listed) < kIndexAgeMax) {
+    return round;
+  }
+  Status asked = LookInTime(round.destination, kReportAnswerTime, env);
+  if (asked.ok()) asked = round.List({});
+  if (!asked.ok()) {
+    env.progress.Note(fmt::format("warning: destination {} may have a newer backup: {}",
+                                  destination.name, ToSingleLine(asked.message())));
+  }
+  return round;
+}
+
+}  // namespace
 
 Catalog::Catalog(const config::BackupConfig& config, Files& files)
-    : config_(config), files_(files) {
-  if (auto listing = backup::ListAbridged(files, config.directory); listing.ok()) {
-    local_ = std::move(listing->backups);
+    : config_(config),
+      files_(files),
+      lineage_(backup::Lineage::Load(files, config.directory)
+                   .IgnoreError("a restored cluster then counts as foreign")
+                   .value_or(backup::Lineage())) {
+  const auto cache = backup::SummaryCache::Of(files, config.directory);
+  if (const auto summary = cache->Read(backup::Freshness::kNames); summary.ok()) {
+    local_ = (*summary)->Expand(CountsAsLocal);
   }
-  std::set<std::string> listed;
-  for (const backup::Manifest& each : local_) listed.insert(each.id);
-  const backup::Lineage lineage = backup::Lineage::Load(files, config.directory)
-                                      .IgnoreError("a restored cluster then counts as foreign")
-                                      .value_or(backup::Lineage());
+  for (const backup::Manifest& each : local_) local_ids_.insert(each.id);
 
   for (const config::DestinationConfig& destination : config.destinations) {
     const offsite::DestinationStore store(files, config.directory, destination.name);
@@ -31,18 +67,49 @@ Catalog::Catalog(const config::BackupConfig& config, Files& files)
     const Result<offsite::Claims> claims = store.ReadClaims();
     for (const backup::Brief& brief : (*index)->backups) {
       if (ledger.lost.contains(brief.id)) continue;
-      backup::Manifest copy = ledger.WithMarks(brief).Expand();
-      const bool is_offsite_only =
-          !listed.contains(copy.id) && copy.verified() &&
-          (local_.empty() || lineage.AreRelated(local_.front().cluster_id, copy.cluster_id));
-      copies_.push_back({.manifest = std::move(copy),
-                         .destination = &destination,
-                         .is_own = claims.ok() && claims->Has(brief.id),
-                         .is_offsite_only = is_offsite_only});
+      AddCopy(ledger.WithMarks(brief).Expand(), destination, claims.ok() && claims->Has(brief.id));
     }
   }
+  SortCopies();
+}
+
+void Catalog::AddCopy(backup::Manifest copy, const config::DestinationConfig& destination,
+                      bool is_own) {
+  const bool is_offsite_only =
+      !local_ids_.contains(copy.id) && copy.verified() &&
+      (local_.empty() || lineage_.AreRelated(local_.front().cluster_id, copy.cluster_id));
+  copies_.push_back({.manifest = std::move(copy),
+                     .destination = &destination,
+                     .is_same_history = is_own,
+                     .is_offsite_only = is_offsite_only});
+}
+
+void Catalog::SortCopies() {
   std::ranges::stable_sort(copies_, std::greater(),
                            [](const Copy& copy) { return copy.manifest.created; });
+}
+
+void Catalog::AddReplicas(const config::ClusterConfig& cluster, const Env& env) {
+  metrics::Instruments instruments;
+  for (const config::DestinationConfig& destination : config_.destinations) {
+    const offsite::DestinationStore store(files_, config_.directory, destination.name);
+    if (store.ReadLedger().other_hosts.empty()) continue;
+    const auto round = ReadSharedDestination(cluster, destination, {env, instruments})
+                           .IgnoreError("the other hosts' copies then count as foreign");
+    if (!round) continue;
+    for (const auto& [id, manifest] : round->uncached) {
+      backup::Manifest copy = manifest;
+      round->destination.records().ApplyMarks(copy);
+      AddCopy(std::move(copy), destination, false);
+    }
+    const offsite::Sharing sharing(*round);
+    for (Copy& copy : copies_) {
+      if (copy.destination == &destination && sharing.IsFromReplica(copy.manifest.id)) {
+        copy.is_same_history = true;
+      }
+    }
+  }
+  SortCopies();
 }
 
 std::vector<backup::Manifest> Catalog::ListOffsiteOnly() const {
@@ -94,9 +161,22 @@ const backup::Manifest* Catalog::FindLatestOffsite(WallTime now) const {
     // backups unasked. Nor does the copy of a damaged backup, because fetching it overwrites files.
     const bool is_damaged_here = Exists(files_, config_.directory / backup::ManifestName(backup.id))
                                      .IgnoreError("an unreadable manifest is damaged")
-                                     .value_or(true);
-    if (!copy.is_own || is_damaged_here || backup.is_assembled()) continue;
+                                     .value_or(true) &&
+                                 !backup::IsOffloaded(files_, config_.directory, backup.id);
+    if (!copy.is_same_history || is_damaged_here || backup.is_assembled()) continue;
     return &backup;
+  }
+  return nullptr;
+}
+
+const backup::Manifest* Catalog::FindNewerForeign(WallTime now) const {
+  const backup::Manifest* local = backup::FindLatest(local_, now);
+  for (const Copy& copy : copies_) {
+    const backup::Manifest& backup = copy.manifest;
+    if (local == nullptr || backup.created <= local->created) break;
+    const bool is_candidate =
+        copy.is_offsite_only && !backup.IsFromFuture(now) && !backup.is_assembled();
+    if (is_candidate) return copy.is_same_history ? nullptr : &backup;
   }
   return nullptr;
 }
@@ -124,7 +204,9 @@ Result<backup::Manifest> Catalog::Find(const std::string& name, const Env& env) 
   for (const Copy& copy : copies_) {
     if (copy.manifest.id != id) continue;
     const offsite::DestinationStore store(files_, config_.directory, copy.destination->name);
-    WARDEN_ASSIGN_OR_RETURN(backup::Manifest whole, store.Find(id));
+    WARDEN_ASSIGN_OR_RETURN(backup::Manifest whole, copy.manifest.is_abridged
+                                                        ? store.Find(id)
+                                                        : Result<backup::Manifest>(copy.manifest));
     // The manifest of a copy never changes, so the index has today's pins and quarantine.
     whole.holds = copy.manifest.holds;
     whole.quarantined = copy.manifest.quarantined;

@@ -10,13 +10,20 @@
 #include <vector>
 
 #include "exporter/archive/moment.h"
-#include "exporter/backup/manifest.h"
+#include "exporter/backup/brief.h"
+#include "exporter/backup/lineage.h"
 #include "exporter/base/env.h"
-#include "exporter/config/backup_config.h"
+#include "exporter/config/config.h"
 
 namespace warden::recovery_point {
 
 using Destinations = std::vector<const config::DestinationConfig*>;
+
+// An offloaded backup belongs to its destinations, like any other copy. A quarantined one stays
+// local, so that its copy cannot replace it.
+inline bool CountsAsLocal(const backup::Brief& backup) {
+  return backup.local.form != backup::LocalForm::kOffloaded || !backup.verified();
+}
 
 // Manifests are abridged, and lists start with the newest. `config` and `files` must outlive it.
 class Catalog {
@@ -24,7 +31,11 @@ class Catalog {
   // An unreadable location counts as empty. Whoever opens a backup there gets the error.
   Catalog(const config::BackupConfig& config, Files& files);
 
-  // The restorable copies of backups that the backup directory does not list.
+  // Lets "latest" mean a copy from another host that is known to share this host's history. Unless
+  // a daemon keeps the index current, this waits a limited time for each shared destination.
+  void AddReplicas(const config::ClusterConfig& cluster, const Env& env);
+
+  // The restorable copies of the backups that have no local file.
   std::vector<backup::Manifest> ListOffsiteOnly() const;
   // The same as states, but only from the destinations that are not in `except`.
   std::vector<archive::KnownState> ListOffsiteStates(const std::set<std::string>& except) const;
@@ -34,6 +45,8 @@ class Catalog {
   Destinations DestinationsFor(const std::string& name) const;
   // The off-site backup that "latest" means, or nullptr if it means a local one.
   const backup::Manifest* FindLatestOffsite(WallTime now) const;
+  // A copy that is newer than "latest", but may come from a clone. Can be null.
+  const backup::Manifest* FindNewerForeign(WallTime now) const;
   // The last backup with a local file before this ID, or else the first one after it. Can be null.
   const backup::Manifest* FindNearestLocal(const std::string& id) const;
 
@@ -45,13 +58,18 @@ class Catalog {
   struct Copy {
     backup::Manifest manifest;
     const config::DestinationConfig* destination = nullptr;
-    bool is_own = false;           // this host has uploaded or adopted it
+    bool is_same_history = false;  // it is claimed by this host, or comes from a replica
     bool is_offsite_only = false;  // and restorable
   };
 
+  void AddCopy(backup::Manifest copy, const config::DestinationConfig& destination, bool is_own);
+  void SortCopies();
+
   const config::BackupConfig& config_;
   Files& files_;
+  backup::Lineage lineage_;
   std::vector<backup::Manifest> local_;
+  std::set<std::string> local_ids_;
   std::vector<Copy> copies_;
 };
 

@@ -1,6 +1,5 @@
 #include "exporter/recovery_point/copies.h"
 
-#include <functional>
 #include <utility>
 
 #include "exporter/backup/local_forms.h"
@@ -36,9 +35,7 @@ Result<offsite::FoundCopy> ChooseCopy(const config::DestinationConfig& destinati
     return offsite::AskForNewest(source, destination, request.fetch.unproven, env.files,
                                  env.After(kAskingTime), refused);
   }
-  return backup::IsOffloaded(env.files, source.directory, request.name)
-             ? FindRecordedCopy(source.directory, request.name, destination, env)
-             : offsite::AskForCopy(destination, request.name, env.After(kAskingTime));
+  return offsite::AskForCopy(destination, request.name, env.After(kAskingTime));
 }
 
 // The local manifest authenticates the copy, so the scratch directory needs it too.
@@ -55,29 +52,15 @@ Status CopyOffloadedEntry(Files& files, const Files::Path& from, const Files::Pa
   return {};
 }
 
-// Returns the first failure if no destination works.
-Status UseAnyCopy(const config::BackupConfig& config, const std::string& id, const Env& env,
-                  const std::function<Status(const config::DestinationConfig&)>& use) {
-  const auto marker = backup::FindOffloadMarker(env.files, config.directory, id);
-  Status failure;
-  if (marker.ok() && FindDestination(config, marker->destination) == nullptr) {
-    failure = {Code::kFailedPrecondition, "this destination is not configured",
-               "add it to backup.destinations again"};
+Status VerifyCopyAt(const config::DestinationConfig& destination, const Files::Path& directory,
+                    const backup::Manifest& backup, const Env& env) {
+  WARDEN_ASSIGN_OR_RETURN(const auto copy,
+                          FindRecordedCopy(directory, backup.id, destination, env));
+  if (copy.manifest.sha256 != backup.sha256) {
+    return {Code::kDataLoss, "the copy is a different snapshot"};
   }
-  const Catalog catalog(config, env.files);
-  for (const config::DestinationConfig* destination : catalog.DestinationsFor(id)) {
-    Status used = use(*destination);
-    if (used.ok() || used.code() == Code::kCancelled) return used;
-    if (failure.ok()) failure = used;
-  }
-  if (failure.ok()) failure = {Code::kFailedPrecondition, "no destination is configured"};
-  if (failure.code() == Code::kNotFound) failure = failure.WithCode(Code::kDataLoss);
-  const backup::Manifest* nearest = catalog.FindNearestLocal(id);
-  if (nearest != nullptr && offsite::IsAboutDestination(failure.code())) {
-    failure = failure.AndRemedy("the nearest local backup is " + nearest->id);
-  }
-  return failure.WithContext("backup " + id + " is stored only " +
-                             (marker.ok() ? "at " + marker->destination : "off-site"));
+  const Status read = offsite::CheckCopy(copy.manifest, destination, true, env.After(kFetchTime));
+  return read.code() == Code::kDataLoss ? read.WithCause("the copy " + read.cause()) : read;
 }
 
 }  // namespace
@@ -117,28 +100,18 @@ Result<backup::Manifest> FetchFrom(const config::DestinationConfig& destination,
   return fetched;
 }
 
-Result<backup::Manifest> FetchOffloaded(const CopyRequest& request, const Env& env) {
-  backup::Manifest manifest;
-  const auto fetch = [&](const config::DestinationConfig& destination) {
-    std::vector<std::string> refused;
-    WARDEN_ASSIGN_OR_RETURN(manifest, FetchFrom(destination, request, env, refused));
-    return Status();
-  };
-  WARDEN_RETURN_IF_ERROR(UseAnyCopy(*request.cluster.backup, request.name, env, fetch));
-  return manifest;
-}
-
 Status VerifyAnyCopy(const config::BackupConfig& config, const backup::Manifest& backup,
                      const Env& env) {
-  return UseAnyCopy(config, backup.id, env, [&](const config::DestinationConfig& destination) {
-    WARDEN_ASSIGN_OR_RETURN(const auto copy,
-                            FindRecordedCopy(config.directory, backup.id, destination, env));
-    if (copy.manifest.sha256 != backup.sha256) {
-      return Status(Code::kDataLoss, "the copy is a different snapshot");
-    }
-    const Status read = offsite::CheckCopy(copy.manifest, destination, true, env.After(kFetchTime));
-    return read.code() == Code::kDataLoss ? read.WithCause("the copy " + read.cause()) : read;
-  });
+  Status failure;
+  for (const config::DestinationConfig* each :
+       Catalog(config, env.files).DestinationsFor(backup.id)) {
+    Status verified = VerifyCopyAt(*each, config.directory, backup, env);
+    if (verified.ok() || verified.code() == Code::kCancelled) return verified;
+    if (failure.ok()) failure = verified.WithContext("destination " + each->name);
+  }
+  if (failure.ok()) failure = {Code::kFailedPrecondition, "no destination is configured"};
+  if (failure.code() == Code::kNotFound) failure = failure.WithCode(Code::kDataLoss);
+  return failure.WithContext("backup " + backup.id + " is stored only off-site");
 }
 
 }  // namespace warden::recovery_point

@@ -23,11 +23,8 @@ Result<backup::Manifest> FetchFrom(const config::DestinationConfig& destination,
                                    const CopyRequest& request, const Env& env,
                                    std::vector<std::string>& refused);
 
-// The same from the first destination that can deliver the offloaded backup. kDataLoss: its copy is
-// missing or damaged.
-Result<backup::Manifest> FetchOffloaded(const CopyRequest& request, const Env& env);
-
-// Hashes a copy as it is stored, which needs neither a key nor disk space. Fails as FetchOffloaded.
+// Hashes a copy as it is stored, at the first destination that has it. This needs neither a key nor
+// disk space. kDataLoss: the copy is missing or damaged.
 Status VerifyAnyCopy(const config::BackupConfig& config, const backup::Manifest& backup,
                      const Env& env);
 

@@ -4,6 +4,7 @@
 
 #include "exporter/backup/id_part.h"
 #include "exporter/backup/local_forms.h"
+#include "exporter/backup/locations.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/config/destinations.h"
@@ -47,6 +48,7 @@ Remedy AdviseOnMissingBackup(Files& files, const Files::Path& directory, const s
   const Files::Path caches = directory / backup::kCopiesName;
   const auto entries = files.ListNames(caches).IgnoreError("there may be no destination");
   for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
+    if (backup::IsFormerIndex(entry.name)) continue;
     const Result<std::string> id = CompleteIdIn(files, caches / entry.name, name);
     if (!id.ok() || !offsite::DestinationStore(files, directory, entry.name).Find(*id).ok())
       continue;

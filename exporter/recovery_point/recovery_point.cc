@@ -97,17 +97,6 @@ Result<bool> LocateArchivedPatiently(const Request& request, const Env& env, Loc
   }
 }
 
-Status FetchIfOffloaded(const Request& request, const Env& env, Location& found) {
-  backup::Manifest& manifest = found.manifest.value();
-  if (found.path != found.catalogue / manifest.file ||
-      !backup::IsOffloaded(env.files, found.catalogue, manifest.id))
-    return {};
-  WARDEN_ASSIGN_OR_RETURN(const auto copy, PrepareFetch(request, manifest.id, env, found));
-  WARDEN_ASSIGN_OR_RETURN(manifest, FetchOffloaded(copy, env));
-  if (!copy.scratch.empty()) found.path = copy.scratch / manifest.file;
-  return {};
-}
-
 Status LocateState(const Request& request, const Env& env, Location& found) {
   if (found.is_latest) {
     const Result<bool> is_archived = LocateArchivedPatiently(request, env, found);
@@ -116,7 +105,7 @@ Status LocateState(const Request& request, const Env& env, Location& found) {
           {"to use a backup without the archive, specify its ID from ", {"backup list"}});
     }
     WARDEN_RETURN_IF_ERROR(is_archived.status());
-    if (*is_archived) return FetchIfOffloaded(request, env, found);
+    if (*is_archived) return {};
     found.scratch.reset();
   }
   WARDEN_ASSIGN_OR_RETURN(found.manifest, ProvideBackup(request, env, found));
@@ -127,7 +116,11 @@ Status LocateState(const Request& request, const Env& env, Location& found) {
   if (backup::IsForged(env.files, directory, found.manifest->id, keys)) {
     return backup::ForgedManifest(found.manifest->id);
   }
-  WARDEN_RETURN_IF_ERROR(FetchIfOffloaded(request, env, found));
+  // The search continues at the destinations.
+  if (request.destination.empty() && found.manifest->local.form == backup::LocalForm::kOffloaded) {
+    return {Code::kNotFound, "backup " + found.manifest->id + " is stored only off-site",
+            found.has_destinations ? Remedy() : Remedy("configure its destination again")};
+  }
   return found.is_latest ? Status() : RelateToArchive(request, env, found);
 }
 

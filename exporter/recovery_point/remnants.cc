@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "exporter/backup/erase.h"
+#include "exporter/backup/locations.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/offsite/copy_deletion.h"
@@ -137,6 +138,9 @@ class RemnantSearch {
                             ListIfPresent(config_.directory / backup::kCopiesName));
     for (const DirectoryEntry& cache : caches) {
       if (!cache.is_directory || FindDestination(config_, cache.name) != nullptr) continue;
+      // A removed destination is already reported under its own name.
+      const std::string name = cache.name.substr(0, cache.name.find(backup::kFormerIndexMark));
+      if (name != cache.name && FindDestination(config_, name) == nullptr) continue;
       AddUnknownCopy(cache.name, "it is no longer configured", "check it manually");
     }
     return {};

@@ -29,6 +29,14 @@ bool IsReachedLocally(const Request& request, const backup::Manifest& copy, cons
   return base->revision <= copy.revision && copy.revision <= history.Reach(*base->revision);
 }
 
+// A silent destination would otherwise hold up the search for minutes.
+Status CheckResponds(const config::ClusterConfig& cluster,
+                     const config::DestinationConfig& destination, const Env& env) {
+  offsite::Destination there(offsite::CopySourceOf(cluster), destination, env.files);
+  const Status looked = LookInTime(there, kReportAnswerTime, env);
+  return offsite::IsAboutDestination(looked.code()) ? looked : Status();
+}
+
 class CatalogSearch {
  public:
   CatalogSearch(const Request& request, const Locator& locate, const Env& env, Location start)
@@ -42,16 +50,29 @@ class CatalogSearch {
 
   Result<Location> Run() {
     const bool wants_newest = request_.source == kLatest && !request_.target.given();
+    if (wants_newest) catalog_.AddReplicas(*request_.cluster, env_);
     const backup::Manifest* newer =
         wants_newest ? catalog_.FindLatestOffsite(env_.clock.Now()) : nullptr;
     if (newer != nullptr && !IsReachedLocally(request_, *newer, env_)) return PreferOffsite(*newer);
 
     Result<Location> local = Try("");
+    if (local.ok() && wants_newest) WarnOfForeignCopy(*local);
     if (local.status().code() != Code::kNotFound) return local;
     return TryDestinations(local.error());
   }
 
  private:
+  void WarnOfForeignCopy(Location& found) const {
+    const backup::Manifest* foreign = catalog_.FindNewerForeign(env_.clock.Now());
+    if (foreign == nullptr || IsReachedLocally(request_, *foreign, env_)) return;
+    found.remarks.push_back(
+        {.severity = Severity::kWarning,
+         .subject = "backup",
+         .found = fmt::format("another host has uploaded the newer backup {}, which is not known "
+                              "to continue this host's history; to use it, specify its ID",
+                              foreign->id)});
+  }
+
   Result<Location> PreferOffsite(const backup::Manifest& newer) {
     Result<Location> offsite = TryDestinations(
         {Code::kNotFound, fmt::format("the backup directory does not have backup {}", newer.id)});
@@ -86,13 +107,6 @@ class CatalogSearch {
     return located;
   }
 
-  // A silent destination would otherwise hold up the search for minutes.
-  Status CheckResponds(const config::DestinationConfig& destination) const {
-    offsite::Destination there(offsite::CopySourceOf(*request_.cluster), destination, env_.files);
-    const Status looked = LookInTime(there, kReportAnswerTime, env_);
-    return offsite::IsAboutDestination(looked.code()) ? looked : Status();
-  }
-
   Destinations OrderDestinations() const {
     Destinations ordered = catalog_.DestinationsFor(request_.source);
     if (request_.source != kLatest || request_.target.given() || ordered.size() < 2) return ordered;
@@ -116,7 +130,7 @@ class CatalogSearch {
     bool has_outage = false;
     for (const config::DestinationConfig* destination : OrderDestinations()) {
       const std::string& name = destination->name;
-      const Status responds = CheckResponds(*destination);
+      const Status responds = CheckResponds(*request_.cluster, *destination, env_);
       Result<Location> found = responds.ok() ? Try(name) : Result<Location>(responds);
       if (found.ok() && !obstacle.ok()) env_.progress.Note("warning: " + obstacle.message());
       if (found.ok() || found.error().code() == Code::kCancelled) return found;
@@ -147,7 +161,7 @@ class CatalogSearch {
   const Request& request_;
   const Locator& locate_;
   const Env& env_;
-  const Catalog catalog_;
+  Catalog catalog_;
   Location start_;
   std::set<std::string> searched_;  // the locations whose states are in `states_`
   std::vector<archive::KnownState> states_;
@@ -162,6 +176,31 @@ Status SearchCatalog(const Request& request, const Locator& locate, const Env& e
   }
   WARDEN_ASSIGN_OR_RETURN(found, CatalogSearch(request, locate, env, found).Run());
   return {};
+}
+
+bool SearchOffsiteArchives(const Request& request, const Env& env,
+                           const std::function<Status(const Request&)>& read) {
+  if (!CanSearchOffsiteArchives(request)) return false;
+  for (const config::DestinationConfig& each : request.cluster->backup->destinations) {
+    Request narrowed = request;
+    narrowed.destination = each.name;
+    Status searched = each.encrypts() && request.fetch.identity_file.empty()
+                          ? Status(Code::kInvalidArgument, "it is encrypted", "add --identity FILE")
+                          : CheckResponds(*request.cluster, each, env);
+    if (searched.ok()) searched = read(narrowed);
+    if (searched.ok() || env.stop.stop_requested()) return searched.ok();
+    if (searched.code() == Code::kNotFound) continue;
+    env.progress.Note(fmt::format("the archive at {} could not be searched: {}", each.name,
+                                  ToSingleLine(searched.message())));
+  }
+  return false;
+}
+
+bool CanSearchOffsiteArchives(const Request& request) {
+  const config::ClusterConfig* cluster = request.cluster;
+  return request.source == kLatest && !request.is_plain_file && request.destination.empty() &&
+         cluster != nullptr && cluster->backup && cluster->backup->archive &&
+         !cluster->backup->destinations.empty();
 }
 
 }  // namespace warden::recovery_point

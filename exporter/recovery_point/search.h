@@ -19,4 +19,11 @@ using Locator = std::function<Status(const Request&, const Env&, Location&)>;
 Status SearchCatalog(const Request& request, const Locator& locate, const Env& env,
                      Location& found);
 
+// For commands that read changes, not a state. Narrows the request to one destination after the
+// other, until `read` succeeds, and returns whether it has. Notes every failure except kNotFound.
+bool SearchOffsiteArchives(const Request& request, const Env& env,
+                           const std::function<Status(const Request&)>& read);
+// False if the request names a destination or a snapshot, or if no destination has an archive.
+bool CanSearchOffsiteArchives(const Request& request);
+
 }  // namespace warden::recovery_point

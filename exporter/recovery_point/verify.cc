@@ -83,7 +83,7 @@ Result<StockStatus> ReadStockStatus(const SnapshotFile& file, const mvcc::Inspec
 
 std::string FindDamageInAnyForm(const config::BackupConfig& config,
                                 const backup::Manifest& manifest, const Env& env) {
-  if (!manifest.stored && !backup::IsOffloaded(env.files, config.directory, manifest.id)) {
+  if (manifest.local.form != backup::LocalForm::kOffloaded) {
     return backup::FindDamage(env.files, config.directory, manifest);
   }
   const Status verified = VerifyAnyCopy(config, manifest, env);

@@ -36,7 +36,7 @@ class StoredForms(ServiceTest):
         self.addCleanup(systemctl, "stop", self.cluster.members[0])
         self.directory = self.state / f"files-{self.id().rpartition('.')[2]}"
         self.directory.mkdir()
-        self.backups = self.directory / "backups"
+        self.backups = Path("/var/lib/etcd-warden/lab")  # where `recover` looks without a file
         self.key = AgeKey(self.directory / "age.key")
         self.identity = f"--identity={self.key.identity}"
         self.variables = {}
@@ -228,8 +228,15 @@ class StoredForms(ServiceTest):
         old, new = self.old["id"], self.far | {"name": "new", "remote": str(self.directory / "new")}
         self.use_destinations(new)
         self.assertEqual(1, self.count_stranded())
+        self.use_destinations(self.far | {"remote": new["remote"]})
+        Path(new["remote"]).mkdir()
+        advice = " ".join(self.output_of("doctor").split())
+        self.assertIn(f"the older backups stay at {self.far['remote']}", advice)
+        self.assertIn("--from-destination old --destination far", advice)
         self.use_destinations(self.far, new)
         self.cli("backup copy", "--from-destination=far", "--destination=new")
+        at_time = ("latest", KEY, "--at-time", self.between, self.identity)
+        self.assertIn("the-archived-value", self.cli("snapshot get", *at_time, *self.by_url("new")))
         self.use_destinations(new)
         self.assertEqual(0, self.count_stranded())
         shutil.rmtree(self.directory / "far")
@@ -241,6 +248,49 @@ class StoredForms(ServiceTest):
         self.assertEqual("off-site", self.shown()["local"]["form"])
         self.cli("backup verify", old)
         self.assertIn(OLD_VALUE, self.cli("snapshot get", old[-8:], KEY, self.identity))
+        self.assertIn(old, self.cli("drill", old, self.identity))
+        for command, is_pinned in (("backup pin", True), ("backup unpin", False)):
+            self.cli(command, old)
+            self.assertEqual(is_pinned, bool(self.shown()["holds"]))
+
+        shutil.rmtree(self.backups / "archive")
+        shown = self.cli("keys show", KEY, "--before-change", self.identity)
+        self.assertIn("the-archived-value", shown)
+
+    def test_recover_from_a_url_also_uses_this_hosts_backups(self):
+        self.cluster.etcdctl("put", KEY, OLD_VALUE)
+        self.cli("backup take")
+        self.cli("backup copy")
+        url = self.by_url("far")
+
+        def dry_run(*flags):
+            done = self.run_recover(self.cluster, *url, *flags, "--dry-run")
+            return done.stdout + done.stderr
+
+        # Only the copy's contents show whether the member has its writes.
+        self.assertIn("not compared with backup", dry_run())
+        self.assertNotIn("not compared with backup", dry_run(self.identity))
+
+        self.cluster.etcdctl("put", KEY, "the-new-value")
+        self.cli("backup take")
+        newest = json.loads(self.cli("backup list", "-w", "json"))[0]
+        [member] = self.cluster.members
+        systemctl("stop", member)
+        shutil.rmtree(member.data)
+        self.assertIn(newest["id"][-8:], dry_run("--from=latest"))
+        done = self.run_recover(self.cluster, *url, self.identity)
+        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
+        self.assertIn("the-new-value", self.cluster.etcdctl("get", KEY))
+
+    def by_url(self, name):
+        key_file = self.backup_section["manifest_key_file"]
+        return f"--destination={self.directory / name}", f"--key-file={key_file}"
+
+    def output_of(self, command):
+        argv = [BINARY, command, f"--config.file={self.config}"]
+        return subprocess.run(
+            argv, env=environment(), capture_output=True, text=True, timeout=180, check=False
+        ).stdout
 
     def count_stranded(self):
         messages = json.loads(self.cli("check-config", "-w", "json"))["messages"]

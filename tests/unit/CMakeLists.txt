@@ -217,10 +217,10 @@ warden_test(machine_test
   DEPENDS warden_workload warden_test_databases)
 
 warden_test(recovery_point_test
-  SOURCES recovery_point/catalog_test.cc
+  SOURCES recovery_point/catalog_archive_test.cc recovery_point/catalog_test.cc
           recovery_point/other_clusters_test.cc recovery_point/recovery_point_test.cc
           recovery_point/target_test.cc recovery_point/verify_test.cc
-  DEPENDS warden_recovery_point warden_test_databases)
+  DEPENDS warden_history warden_test_databases)
 
 warden_test(restore_test
   SOURCES restore/check/check_test.cc restore/check/expected_test.cc restore/check/gather_test.cc

@@ -8,6 +8,7 @@
 #include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
+#include "exporter/cli/backup/unknown_backup.h"
 #include "exporter/cli/command.h"
 #include "exporter/cli/flags/backup_target.h"
 #include "exporter/cli/flags/dry_run.h"
@@ -139,9 +140,11 @@ int RunDrillCommand(Console& console, const DrillFlags& flags) {
   const Status learnt =
       LearnCopiesOfDestination(flags.target, *target->cluster, false, command).status();
   if (!learnt.ok()) return Fail(console, kFailed, learnt);
-  if (!flags.target.has_place() && !flags.dry_run.given())
-    RefreshCopies(*target->cluster, flags.from, false, command,
-                  {SteadyTime::max(), interruption.token()});
+  if (!flags.target.has_place() && !flags.dry_run.given()) {
+    const Deadline deadline{SteadyTime::max(), interruption.token()};
+    RefreshCopies(*target->cluster, flags.from, false, command, deadline);
+    if (flags.from.empty()) RefreshCopiesIfUnknown(*target->cluster, flags.id, command, deadline);
+  }
   if (flags.dry_run.given()) {
     const auto state = PreviewState({.source = flags.id,
                                      .cluster = target->cluster,

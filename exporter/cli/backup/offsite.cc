@@ -6,6 +6,7 @@
 #include <ostream>
 #include <string>
 
+#include "exporter/archive/relocate.h"
 #include "exporter/backup/id_part.h"
 #include "exporter/base/interruption.h"
 #include "exporter/base/text.h"
@@ -118,14 +119,32 @@ int RunCopyBetween(Console& console, const BackupOffsiteFlags& flags, const Offs
   const bool is_preview = flags.dry_run.given();
   const auto done = Relocate(console, offsite, **from, **to, is_preview, command);
   if (!done.ok()) return Fail(console, kFailed, done.error());
-  const std::string what = fmt::format("{} from {} to {}", Count(done->copied, "off-site backup"),
-                                       (*from)->name, (*to)->name);
+  std::vector<Status> failures = done->failures;
+  // One kind that cannot be copied does not hold up the others.
+  const auto count = [&](const Result<std::size_t>& copied, const char* kind) {
+    if (!copied.ok()) failures.push_back(copied.error().WithContext(kind));
+    return copied.ok() ? *copied : std::size_t{0};
+  };
+  const std::size_t segments =
+      count(archive::RelocateArchive(offsite.source, **from, **to, is_preview,
+                                     command.ForCopies().env, offsite.deadline),
+            "copy the archive");
+  const std::size_t versions =
+      count(offsite::RelocateFileVersions(offsite.source, **from, **to, is_preview,
+                                          command.ForCopies(), offsite.deadline),
+            "copy the control plane files");
+  const std::string what =
+      fmt::format("{}, {} and {} of the control plane files from {} to {}",
+                  Count(done->copied, "off-site backup"), Count(segments, "archive segment"),
+                  Count(versions, "version"), (*from)->name, (*to)->name);
   flags.dry_run.Report(console, flags.format.format(), "copied " + what, "copy " + what,
                        {{"from", (*from)->name},
                         {"destination", (*to)->name},
-                        {is_preview ? "pending" : "copied", done->copied}});
-  for (const Status& failure : done->failures) Fail(console, kFailed, failure);
-  return done->failures.empty() ? kSuccess : kFailed;
+                        {is_preview ? "pending" : "copied", done->copied},
+                        {"segments", segments},
+                        {"file_versions", versions}});
+  for (const Status& failure : failures) Fail(console, kFailed, failure);
+  return failures.empty() ? kSuccess : kFailed;
 }
 
 int RunBackupCopy(Console& console, const BackupOffsiteFlags& flags) {
@@ -319,7 +338,7 @@ Run DeclareBackupCopy(CLI::App& app) {
   DeclareCommon(app, *flags, "Copy to this destination only",
                 "Count the backups that would be copied");
   app.add_option("--from-destination", flags->from,
-                 "Also copy the backups that only this destination has")
+                 "Also copy the backups, archive and control plane files of this destination")
       ->type_name("NAME");
   app.footer(
       "Uploads and verifies any backups that the destinations are missing. The daemon does\n"

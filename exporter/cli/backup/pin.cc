@@ -5,13 +5,17 @@
 #include <string>
 
 #include "exporter/backup/changes.h"
+#include "exporter/backup/locations.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/cli/backup/unknown_backup.h"
 #include "exporter/cli/command.h"
 #include "exporter/cli/flags/backup_target.h"
 #include "exporter/cli/flags/dry_run.h"
 #include "exporter/cli/output/backup_screen.h"
 #include "exporter/cli/output/output.h"
+#include "exporter/offsite/copy_pins.h"
+#include "exporter/recovery_point/catalog.h"
 #include "exporter/recovery_point/lookup.h"
 
 namespace warden::cli {
@@ -35,6 +39,44 @@ std::string DescribeEndOfPins(const std::vector<backup::Hold>& holds) {
   return "is pinned until " + Absolute(end);
 }
 
+// Long enough to wait for a running upload.
+constexpr std::chrono::hours kPinCopyTime{1};
+
+Result<backup::Manifest> FindBackupToPin(const BackupTarget& target, const std::string& name,
+                                         CommandEnv& command) {
+  auto local = recovery_point::FindBackupAndWarn(target.backup().directory, name, command.env());
+  if (local.status().code() != Code::kNotFound) return local;
+  RefreshCopiesIfUnknown(*target.cluster, name, command, command.env().After(kPinCopyTime));
+  return recovery_point::Catalog(target.backup(), command.files()).Find(name, command.env());
+}
+
+// For a backup without a local manifest. Every known copy gets the change.
+Result<backup::Manifest> ChangeHoldsOfCopies(const BackupTarget& target, backup::Manifest copy,
+                                             const std::optional<backup::Hold>& hold,
+                                             CommandEnv& command) {
+  WARDEN_ASSIGN_OR_RETURN(
+      const auto known,
+      backup::ListIndexedCopies(command.files(), target.backup().directory, copy.id));
+  Status failure;
+  bool is_changed = false;
+  for (const backup::IndexedCopy& each : known) {
+    const auto* destination = recovery_point::FindDestination(target.backup(), each.destination);
+    if (destination == nullptr) continue;
+    const auto pins =
+        offsite::ChangePinsOfCopy(offsite::CopySourceOf(*target.cluster), *destination, copy.id,
+                                  hold, command.ForCopies(), command.env().After(kPinCopyTime));
+    if (pins.ok()) {
+      copy.holds = *pins;
+      is_changed = true;
+    } else if (pins.error().code() != Code::kNotFound && failure.ok()) {
+      failure = pins.error().WithContext("destination " + destination->name);
+    }
+  }
+  WARDEN_RETURN_IF_ERROR(failure);
+  if (is_changed) return copy;
+  return Status(Code::kNotFound, "no destination has an intact copy of backup " + copy.id);
+}
+
 // Pins the backup with a hold, and unpins it without.
 int ChangeHolds(Console& console, const BackupPinFlags& flags,
                 const std::optional<backup::Hold>& hold) {
@@ -42,12 +84,7 @@ int ChangeHolds(Console& console, const BackupPinFlags& flags,
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const Files::Path& directory = target->backup().directory;
-  const auto backup = recovery_point::FindBackupAndWarn(directory, flags.id, command.env());
-  if (backup.status().code() == Code::kNotFound && !target->backup().destinations.empty()) {
-    const Remedy fetch("if only a destination has the backup, run ", {"backup fetch", {flags.id}},
-                       " first; pin changes then apply to the copy too");
-    Note(console, fetch.Format(console.printer));
-  }
+  const auto backup = FindBackupToPin(*target, flags.id, command);
   if (!backup.ok()) return Fail(console, kFailed, backup.error());
   if (flags.dry_run.given()) {
     flags.dry_run.Report(console, flags.format.format(), "",
@@ -55,8 +92,9 @@ int ChangeHolds(Console& console, const BackupPinFlags& flags,
                          {{"id", backup->id}, {"pinned", backup->pinned(command.clock().Now())}});
     return kSuccess;
   }
-  const auto changed = hold ? backup::Pin(command.files(), directory, backup->id, *hold)
-                            : backup::Unpin(command.files(), directory, backup->id);
+  const auto changed = backup->stored ? ChangeHoldsOfCopies(*target, *backup, hold, command)
+                       : hold         ? backup::Pin(command.files(), directory, backup->id, *hold)
+                                      : backup::Unpin(command.files(), directory, backup->id);
   if (!changed.ok()) return Fail(console, kFailed, changed.error());
   const bool is_pinned = changed->pinned(command.clock().Now());
   if (console.is_screen()) {

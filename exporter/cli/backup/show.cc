@@ -13,6 +13,7 @@
 #include "exporter/cli/output/output.h"
 #include "exporter/offsite/store.h"
 #include "exporter/recovery_point/catalog.h"
+#include "exporter/recovery_point/lookup.h"
 
 namespace warden::cli {
 namespace {
@@ -87,8 +88,9 @@ int RunBackupShow(Console& console, const BackupShowFlags& flags) {
   CommandEnv command(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
-  const auto backup =
-      recovery_point::Catalog(target->backup(), command.files()).Find(flags.id, command.env());
+  recovery_point::Catalog catalog(target->backup(), command.files());
+  if (flags.id == recovery_point::kLatest) catalog.AddReplicas(*target->cluster, command.env());
+  const auto backup = catalog.Find(flags.id, command.env());
   if (!backup.ok()) return Fail(console, kFailed, backup.error());
   const auto file = backup::FindLocalFile(command.files(), target->backup().directory, backup->id,
                                           backup->size_bytes);

@@ -7,7 +7,10 @@
 #include "exporter/backup/compress.h"
 #include "exporter/backup/local_forms.h"
 #include "exporter/base/text.h"
+#include "exporter/offsite/copy_pins.h"
+#include "exporter/offsite/file_versions.h"
 #include "exporter/offsite/relocate.h"
+#include "exporter/offsite/stranded.h"
 #include "tests/unit/offsite/copies.h"
 #include "tests/unit/support/process.h"
 #include "tests/unit/support/thorough.h"
@@ -38,6 +41,14 @@ class OffloadTest : public CopiesTest {
     bytes[bytes.size() / 2] ^= 1;
     ASSERT_TRUE(WriteAtomically(posix_, path, bytes).ok());
   }
+  config::BackupConfig Config() const {
+    config::BackupConfig config;
+    config.directory = source_.directory;
+    config.destinations = {destination_};
+    return config;
+  }
+  void Reload() { EXPECT_EQ(SetRemovedIndexesAside(Config(), posix_).message(), ""); }
+  std::vector<std::string> Stranded() { return DescribeStranded(Config(), posix_); }
   bool HasIntactFile() { return IsIntact(source_, old_, posix_, Patience()); }
 
   const backup::Manifest old_ = Store(1);
@@ -164,13 +175,61 @@ TEST_F(OffloadTest, AnOutageIsNotALoss) {
 
 TEST_F(OffloadTest, FollowsARenamedDestination) {
   ASSERT_TRUE(Offload().ok());
-  ReportRemovedDestinations(source_, {destination_}, MakeContext().env);
+  Reload();
   EXPECT_EQ(State(), "off-site");
   destination_.name = "renamed";
-  ReportRemovedDestinations(source_, {destination_}, MakeContext().env);
+  Reload();
   EXPECT_EQ(State(), "damaged");
   ASSERT_TRUE(Copy().ok());
   EXPECT_EQ(State(), "off-site");
+}
+
+TEST_F(OffloadTest, AfterAMoveItIsReportedAsLeftBehindUntilTheLocationReturns) {
+  ASSERT_TRUE(Offload().ok());
+  const std::string before = std::exchange(destination_.remote, (dir_ / "moved").string());
+  ASSERT_TRUE(Copy().ok());
+  Reload();
+  EXPECT_EQ(State(), "damaged");
+  ASSERT_EQ(Stranded().size(), 1U);
+  EXPECT_TRUE(Stranded().front().starts_with(before));
+
+  destination_.remote = before;
+  Reload();
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(State(), "off-site");
+  EXPECT_TRUE(Stranded().empty());
+}
+
+TEST_F(OffloadTest, ASecondCopyKeepsItListed) {
+  const config::DestinationConfig first = destination_;
+  destination_.name = "second";
+  destination_.remote = (dir_ / "second").string();
+  ASSERT_TRUE(Copy().ok());
+  destination_ = first;
+  ASSERT_TRUE(Offload().ok());
+  std::filesystem::remove(copy_);
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(State(), "off-site");
+}
+
+TEST_F(OffloadTest, ACopyWithoutALocalBackupCanBePinnedAndUnpinned) {
+  RemoveLocal(old_);
+  const auto change = [&](const std::optional<backup::Hold>& pin) {
+    return ChangePinsOfCopy(source_, destination_, old_.id, pin, MakeContext(), Patience())
+        .status()
+        .message();
+  };
+  ASSERT_EQ(change(backup::Hold{.by = "manual", .since = clock_.Now()}), "");
+  std::filesystem::remove_all(source_.directory / backup::kCopiesName);
+  Store(3);
+  Store(4);
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_TRUE(std::filesystem::exists(copy_));
+
+  ASSERT_EQ(change(std::nullopt), "");
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_FALSE(std::filesystem::exists(copy_));
+  EXPECT_NE(change(std::nullopt), "");
 }
 
 TEST_F(OffloadTest, ANewDestinationGetsTheBackupsThatHaveALocalFile) {
@@ -206,12 +265,6 @@ class RelocateTest : public OffloadTest {
   Result<Relocated> Relocate(bool is_preview = false) {
     return RelocateCopies(source_, from_, destination_, is_preview, MakeContext(), Patience());
   }
-  std::vector<std::string> Stranded() {
-    config::BackupConfig config;
-    config.directory = source_.directory;
-    config.destinations = {destination_};
-    return DescribeStranded(config, posix_);
-  }
 
   backup::Manifest pinned_;
   config::DestinationConfig from_;
@@ -229,11 +282,33 @@ TEST_F(RelocateTest, TakesEveryBackupAndItsPinAlong) {
 
   std::filesystem::remove_all(dir_ / "far");
   std::filesystem::remove_all(source_.directory / backup::kCopiesName);
-  ReportRemovedDestinations(source_, {destination_}, MakeContext().env);
-  EXPECT_EQ(State(), "off-site");
+  Reload();
   ASSERT_TRUE(Copy().ok());
+  EXPECT_EQ(State(), "off-site");
   EXPECT_TRUE(Fetch(old_.id).ok());
   EXPECT_TRUE(Fetch(pinned_.id).ok());
+}
+
+TEST_F(RelocateTest, TakesTheControlPlaneFilesAlong) {
+  const std::string archive = "encrypted";
+  const FileVersion version{.id = old_.id,
+                            .host = "node",
+                            .size_bytes = archive.size(),
+                            .sha256 = testing::Sha256Hex(archive)};
+  std::filesystem::create_directory(dir_ / "far/files");
+  dir_.Write("far/files/" + version.RecordName(), version.FormatSigned({}));
+  const auto relocate = [&] {
+    return RelocateFileVersions(source_, from_, destination_, false, MakeContext(), Patience());
+  };
+  dir_.Write("far/files/" + version.ArchiveName(), "damaged");
+  EXPECT_EQ(relocate().status().code(), Code::kDataLoss);
+  EXPECT_TRUE(NamesIn(dir_ / "new/files").empty());
+
+  dir_.Write("far/files/" + version.ArchiveName(), archive);
+  EXPECT_EQ(*relocate(), 1U);
+  EXPECT_EQ(*relocate(), 0U);
+  EXPECT_EQ(FileVersions::Read(posix_, dir_ / "new/files", {})->versions.size(), 1U);
+  EXPECT_EQ(*posix_.ReadAll(dir_ / "new/files" / version.ArchiveName(), 100), archive);
 }
 
 TEST_F(RelocateTest, ReportsADamagedCopyAndDoesNotSpreadIt) {

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "exporter/backup/local_forms.h"
+#include "exporter/backup/loss_record.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/offload.h"
 #include "exporter/recovery_point/verify.h"
@@ -165,7 +166,78 @@ TEST_F(CatalogTest, AnotherHostsCopyDoesNotBecomeLatest) {
   Distribute({kLocal, kFar});
   ASSERT_TRUE(TheStore().SaveClaims({}).ok());
   EXPECT_EQ(Content({.source = "latest"}), states_[0].backup.sha256);
+  EXPECT_TRUE(archive::HasRisk(OpenState({.source = "latest"})->location.remarks, "backup"));
   EXPECT_EQ(Content({.source = states_[1].backup.id}), states_[1].backup.sha256);
+}
+
+// Two hosts with their own backup directories, and one destination.
+class ReplicaCatalogTest : public CatalogTest {
+ protected:
+  ReplicaCatalogTest() {
+    source_.manifest_key_file = dir_.Write("key", "a key that is long enough\n");
+    source_.has_lock = true;
+    cluster_.backup->manifest_key_file = source_.manifest_key_file;
+    cluster_.backup->lock.emplace();
+    Configure(true);
+  }
+
+  backup::Manifest TakeOn(const std::string& host, const testing::History& history) {
+    clock_.Advance(std::chrono::hours(1));
+    source_.directory = dir_ / host;
+    backup::Manifest taken =
+        archive::ArchiveWriter(posix_, source_.directory).AddBackup(history, clock_.Now());
+    taken.contents["compact_revision"] = history.compacted();
+    EXPECT_TRUE(backup::WriteManifest(posix_, source_.directory, taken).ok());
+    EXPECT_EQ(Copy().message(), "");
+    return taken;
+  }
+};
+
+TEST_F(ReplicaCatalogTest, LatestIsTheReplicasBackupUnlessItHasLostWrites) {
+  testing::History emptied = history_;
+  emptied.Play(2);
+  history_.Play(5);
+  TakeOn("replica", history_);
+  const backup::Manifest own = TakeOn("backups", history_);
+  history_.Play(5);
+  // This host has not listed the destination since.
+  const backup::Manifest newer = TakeOn("replica", history_);
+  EXPECT_EQ(Content({.source = "latest"}), newer.sha256);
+
+  TakeOn("replica", emptied);
+  const std::string latest = Content({.source = "latest"});
+  EXPECT_TRUE(latest == own.sha256 || latest == newer.sha256) << latest;
+}
+
+// The earlier backup exists only at the destination, which is never contacted for the comparison.
+TEST_F(ReplicaCatalogTest, ARollbackIsFoundAgainstACopyAndNeverInvented) {
+  for (std::uint32_t seed = 0; seed < 12; ++seed) {
+    SCOPED_TRACE(seed);
+    const bool is_rolled_back = seed % 2 == 0;
+    const std::string host = "host" + std::to_string(seed);
+    destination_.remote = (dir_ / (host + "-copies")).string();
+    testing::History history(seed);
+    history.Play(20);
+    testing::History later = history;
+    history.Play(3);
+    const backup::Manifest earlier = TakeOn(host, history);
+    RemoveLocal(earlier);
+    std::filesystem::remove_all(destination_.remote);
+
+    if (!is_rolled_back) later = history;
+    later.Reseed(seed + 100);
+    later.Play(10);
+    const bool is_compacted = seed >= 4;
+    if (is_compacted) later.Compact(*earlier.revision + 1 - later.Random(6), seed % 3 != 0);
+    clock_.Advance(std::chrono::hours(1));
+    archive::ArchiveWriter(posix_, source_.directory).AddBackup(later, clock_.Now());
+
+    ASSERT_TRUE(
+        backup::UpdateLossRecord(posix_, source_.directory, clock_.Now(), source_.manifest_key_file)
+            .ok());
+    const bool is_paused = !backup::CheckRetentionMayDelete(posix_, source_.directory).ok();
+    EXPECT_TRUE(is_paused == is_rolled_back || (is_compacted && !is_paused));
+  }
 }
 
 TEST_F(CatalogTest, AMarkerStandsForItsBackupAndKeepsItsPin) {
