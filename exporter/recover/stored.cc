@@ -72,6 +72,11 @@ mvcc::Samples SampleSegment(const archive::Segment& segment, std::int64_t first,
   return {.records = {sample.begin(), sample.end()}, .entries = {}};
 }
 
+Result<Database> OpenAsOwner(Files& files, const Files::Path& path) {
+  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(path.parent_path()));
+  return Database::Open(files, path);
+}
+
 bool IsReplacedByRestore(const ClusterSurvey& survey, const BackupState& state,
                          const BackupState& later) {
   const std::uint64_t id = state.history.cluster_id.value_or(0);
@@ -242,6 +247,13 @@ void DirectBackupStore::AddNewerStatesOfHost(ClusterSurvey& survey) {
   for (BackupState& state : survey.states) state.is_latest = state.is_latest && !is_latest_on_host_;
   survey.states.insert(survey.states.begin(), found.states.begin(), found.states.end());
   survey.lineage = found.lineage;
+  // This host usually still has the backups that the destination's states start from.
+  for (Source& source : sources_) {
+    const auto own = backup::ReadManifest(env_.files, backup.directory, source.backup.id);
+    if (own.ok() && own->sha256 == source.backup.sha256) {
+      source.file = backup.directory / source.file.filename();
+    }
+  }
   host_options_ = std::move(options);
   host_ = std::move(store);
 }
@@ -303,7 +315,7 @@ DirectBackupStore::Source& DirectBackupStore::SourceOf(const BackupState& state)
 Status DirectBackupStore::ForEachRecord(
     const Source& source, const std::function<void(const mvcc::Record&)>& visit) const {
   WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, Enter());
-  WARDEN_ASSIGN_OR_RETURN(const Database base, Database::Open(env_.files, source.file));
+  WARDEN_ASSIGN_OR_RETURN(const Database base, OpenAsOwner(env_.files, source.file));
   std::int64_t last = 0;
   const auto visit_entry = [&](const mvcc::Entry& each) {
     last = each.record.revision.main;
@@ -390,7 +402,7 @@ void DirectBackupStore::Sample(const mvcc::SamplePoints& points, BackupState& st
   if (!acting.ok()) return;
   std::vector<std::int64_t> revisions = points.revisions;
   std::erase_if(revisions, [&](std::int64_t each) { return each > state.revision(); });
-  if (const auto base = Database::Open(env_.files, source.file); base.ok()) {
+  if (const auto base = OpenAsOwner(env_.files, source.file); base.ok()) {
     const auto records = mvcc::SampleRecords(base->keys(), revisions, env_.stop);
     if (records.ok()) state.history.samples.Add(*records);
     state.history.auth = mvcc::AuthSummary::Of(base->keys().contents());
