@@ -242,6 +242,9 @@ Result<backup::Manifest> Assemble(Request request, const Env& env) {
   request.source = kLatest;
   Location found{.path = {}, .catalogue = request.cluster->backup->directory, .is_latest = true};
   const Locator locate = [](const Request& wanted, const Env& with, Location& into) {
+    if (wanted.source != kLatest) {
+      return Status(Code::kNotFound, "the destination's archive may end with another history");
+    }
     WARDEN_ASSIGN_OR_RETURN(const bool has_archive, LocateArchived(wanted, with, into));
     if (has_archive) return Status();
     return Status(Code::kNotFound,

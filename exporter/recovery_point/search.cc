@@ -39,11 +39,11 @@ Status CheckResponds(const config::ClusterConfig& cluster,
 
 class CatalogSearch {
  public:
-  CatalogSearch(const Request& request, const Locator& locate, const Env& env, Location start)
-      : request_(request),
+  CatalogSearch(Request request, const Locator& locate, const Env& env, Location start)
+      : request_(std::move(request)),
         locate_(locate),
         env_(env),
-        catalog_(*request.cluster->backup, env.files),
+        catalog_(*request_.cluster->backup, env.files),
         start_(std::move(start)) {
     start_.copies = catalog_.ListOffsiteOnly();
   }
@@ -74,8 +74,16 @@ class CatalogSearch {
   }
 
   Result<Location> PreferOffsite(const backup::Manifest& newer) {
+    // At a destination, "latest" would be the foreign copy.
+    if (catalog_.FindNewerForeign(env_.clock.Now()) != nullptr) {
+      request_.source = newer.id;
+      start_.is_latest = false;
+    }
     Result<Location> offsite = TryDestinations(
         {Code::kNotFound, fmt::format("the backup directory does not have backup {}", newer.id)});
+    request_.source = kLatest;
+    start_.is_latest = true;
+    if (offsite.ok()) WarnOfForeignCopy(*offsite);
     if (offsite.ok() || offsite.error().code() == Code::kCancelled) return offsite;
     Result<Location> local = Try("");
     if (local.status().code() == Code::kNotFound) return offsite;
@@ -158,7 +166,7 @@ class CatalogSearch {
     return missing.WithCause(missing.cause() + others);
   }
 
-  const Request& request_;
+  Request request_;
   const Locator& locate_;
   const Env& env_;
   Catalog catalog_;

@@ -251,7 +251,7 @@ class StoredForms(ServiceTest):
         self.assertIn(old, self.cli("drill", old, self.identity))
         for command, is_pinned in (("backup pin", True), ("backup unpin", False)):
             self.cli(command, old)
-            self.assertEqual(is_pinned, bool(self.shown()["holds"]))
+            self.assertEqual(is_pinned, bool(self.shown().get("holds")))
 
         shutil.rmtree(self.backups / "archive")
         shown = self.cli("keys show", KEY, "--before-change", self.identity)
@@ -273,11 +273,13 @@ class StoredForms(ServiceTest):
 
         self.cluster.etcdctl("put", KEY, "the-new-value")
         self.cli("backup take")
-        newest = json.loads(self.cli("backup list", "-w", "json"))[0]
+        newest = json.loads(self.cli("backup list", "-w", "json"))[0]["revision"]
         [member] = self.cluster.members
         systemctl("stop", member)
         shutil.rmtree(member.data)
-        self.assertIn(newest["id"][-8:], dry_run("--from=latest"))
+        plan = dry_run("--from=latest")
+        self.assertIn(f"goes back to revision {newest}.", plan)
+        self.assertNotIn("could not be compared", plan)
         done = self.run_recover(self.cluster, *url, self.identity)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
         self.assertIn("the-new-value", self.cluster.etcdctl("get", KEY))

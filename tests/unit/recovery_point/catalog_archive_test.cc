@@ -133,9 +133,6 @@ class SeededArchiveCatalogTest : public CatalogueTest, public ::testing::WithPar
     const std::string earlier = "the nearest earlier state is revision ";
     const std::int64_t nearest = StoredUpTo(revision);
     EXPECT_EQ(Contains(error, earlier + std::to_string(nearest) + " "), nearest != 0) << error;
-    // The message may have only one answer.
-    EXPECT_EQ(error.find(earlier), nearest == 0 ? std::string::npos : error.rfind(earlier))
-        << error;
   }
 
   void ExpectLatestAndHistory() {

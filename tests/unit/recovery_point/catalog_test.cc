@@ -198,15 +198,14 @@ TEST_F(ReplicaCatalogTest, LatestIsTheReplicasBackupUnlessItHasLostWrites) {
   emptied.Play(2);
   history_.Play(5);
   TakeOn("replica", history_);
-  const backup::Manifest own = TakeOn("backups", history_);
+  TakeOn("backups", history_);
   history_.Play(5);
   // This host has not listed the destination since.
   const backup::Manifest newer = TakeOn("replica", history_);
   EXPECT_EQ(Content({.source = "latest"}), newer.sha256);
 
   TakeOn("replica", emptied);
-  const std::string latest = Content({.source = "latest"});
-  EXPECT_TRUE(latest == own.sha256 || latest == newer.sha256) << latest;
+  EXPECT_EQ(Content({.source = "latest"}), newer.sha256);
 }
 
 // The earlier backup exists only at the destination, which is never contacted for the comparison.
