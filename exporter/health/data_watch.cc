@@ -43,7 +43,7 @@ bool HasSameStart(const backup::LossRecord& one, const backup::LossRecord& other
 }
 
 // Returns a local backup with writes that the cluster was found to lack, since only those can show
-// that the data is back. If such a backup is off-site, the newest local one stands in for it,
+// that the data is back. If such a backup is off-site, the newest local one is used instead,
 // provided that it has the same last writes. nullptr: there is none.
 Result<const backup::Brief*> FindWitness(Files& files, const Files::Path& directory,
                                          const backup::Summary& summary, const DataLoss& loss,

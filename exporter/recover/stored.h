@@ -63,7 +63,7 @@ class DirectBackupStore final : public BackupStore {
   std::vector<OpenStore> stores_;
   std::vector<Source> sources_;
   // If flags specify the destination: the usual backup directory of this host. It keeps its own
-  // configuration, so that its index of a destination is not mixed up with that of the flags.
+  // configuration, because its index may describe another destination with the same name.
   std::unique_ptr<Options> host_options_;
   std::unique_ptr<DirectBackupStore> host_;
   bool is_latest_on_host_ = false;
