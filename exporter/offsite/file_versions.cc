@@ -14,6 +14,8 @@ namespace {
 // Another replica may have a backup that it has not uploaded yet.
 constexpr std::chrono::days kReplacedFilesGrace{7};
 
+constexpr const char* kApiServerManifestPath = "/etc/kubernetes/manifests/kube-apiserver.yaml";
+
 Result<FileVersion> ParseFileRecord(const std::string& name, std::string_view text,
                                     const DigestKeys& keys) {
   WARDEN_ASSIGN_OR_RETURN(const ParsedJson json, ParseRecordText(text));
@@ -25,6 +27,16 @@ Result<FileVersion> ParseFileRecord(const std::string& name, std::string_view te
 }
 
 }  // namespace
+
+std::vector<std::string> FileVersion::ListProblems() const {
+  std::vector<std::string> problems = omitted;
+  for (const std::string& path : missing_manifests) problems.push_back(path + " is missing");
+  return problems;
+}
+
+bool FileVersion::HasManifest(const std::string& path) const {
+  return manifests ? std::ranges::count(*manifests, path) > 0 : has_api_server;
+}
 
 std::string FileVersion::FormatSigned(const DigestKeys& keys) const {
   return FormatSignedRecord(RecordName(), WriteRecord(*this), keys);
@@ -49,6 +61,9 @@ void FileVersion::ListFields(RecordFields& fields) {
   fields("recipients", recipients);
   fields("stamps", stamps);
   fields("omitted", omitted);
+  fields("skipped", skipped, Presence::kAdded);
+  fields("manifests", manifests);
+  fields("missing_manifests", missing_manifests, Presence::kAdded);
 }
 
 std::string HostOfFileRecord(const std::string& name) {
@@ -87,8 +102,13 @@ std::set<std::string> FileVersions::Hosts() const {
 
 std::vector<FileVersion> FileVersions::OfHost(const std::string& host) const {
   std::vector<FileVersion> own;
+  bool had_api_server = false;
   for (FileVersion version : versions) {
     if (version.host != host) continue;
+    // Older records have only this sign that the manifests were moved aside.
+    if (!version.manifests && had_api_server && !version.has_api_server)
+      version.missing_manifests = {kApiServerManifestPath};
+    had_api_server = had_api_server || version.has_api_server;
     // Unchanged files, stored for a new key or by a rolled-back host, must not hide older versions.
     if (!own.empty() && version.since <= own.back().since) version.since = version.stored;
     own.push_back(std::move(version));
@@ -102,6 +122,17 @@ std::optional<FileVersion> FileVersions::At(const std::string& host, WallTime ti
     if (!chosen || version.since <= time) chosen = version;
   }
   return chosen;
+}
+
+std::vector<FileVersion> FileVersions::FindDonors(const FileVersion& version) const {
+  std::vector<std::string> wanted = version.missing_manifests;
+  std::vector<FileVersion> donors;
+  for (auto each = versions.rbegin(); each != versions.rend() && !wanted.empty(); ++each) {
+    if (each->host != version.host || each->stored >= version.stored) continue;
+    const auto has = [&](const std::string& path) { return each->HasManifest(path); };
+    if (std::erase_if(wanted, has) > 0) donors.push_back(*each);
+  }
+  return donors;
 }
 
 std::vector<FileVersion> FileVersions::FindExpired(const std::vector<backup::Brief>& backups,
@@ -122,6 +153,12 @@ std::vector<FileVersion> FileVersions::FindExpired(const std::vector<backup::Bri
       };
       if (std::ranges::none_of(backups, needs_it)) expired.push_back(own[i]);
     }
+    std::set<std::string> donors;
+    for (const FileVersion& version : own) {
+      if (std::ranges::count(expired, version.id, &FileVersion::id) > 0) continue;
+      for (const FileVersion& donor : FindDonors(version)) donors.insert(donor.id);
+    }
+    std::erase_if(expired, [&](const FileVersion& each) { return donors.contains(each.id); });
   }
   return expired;
 }

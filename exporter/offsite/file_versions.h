@@ -20,7 +20,7 @@ namespace warden::offsite {
 
 inline constexpr std::size_t kFileVersionBytesMax = std::size_t{10} << 20;
 
-// Records are not encrypted, so no field is derived from the contents of a file.
+// Records are not encrypted, so they reveal nothing of a file's contents except paths.
 struct FileVersion {
   std::string id = {};
   std::string host = {};
@@ -32,8 +32,16 @@ struct FileVersion {
   bool has_api_server = false;
   std::vector<std::string> recipients = {};
   std::vector<std::string> stamps = {};   // a hash of each entry's path and attributes, sorted
-  std::vector<std::string> omitted = {};  // why files are missing from this version
+  std::vector<std::string> omitted = {};  // why needed files are missing from this version
+  std::vector<std::string> skipped = {};  // paths that were left out on purpose, with the reason
+  // The paths of its static pod manifests, sorted. Older records do not list them.
+  std::optional<std::vector<std::string>> manifests = {};
+  std::vector<std::string> missing_manifests = {};  // were moved aside when it was sealed
 
+  bool IsComplete() const { return omitted.empty() && missing_manifests.empty(); }
+  // Why it is not complete.
+  std::vector<std::string> ListProblems() const;
+  bool HasManifest(const std::string& path) const;
   std::string ArchiveName() const { return id + "." + host + ".tar.age"; }
   std::string RecordName() const { return id + "." + host + ".json"; }
   std::string FormatSigned(const DigestKeys& keys) const;
@@ -57,6 +65,8 @@ struct FileVersions {
   std::vector<FileVersion> OfHost(const std::string& host) const;
   // The version in effect at `time`. For earlier times, the first one is the best there is.
   std::optional<FileVersion> At(const std::string& host, WallTime time) const;
+  // The earlier versions that have the missing manifests of `version`, newest first.
+  std::vector<FileVersion> FindDonors(const FileVersion& version) const;
   // The versions that were replaced over a week ago, and that no recovery point needs.
   std::vector<FileVersion> FindExpired(const std::vector<backup::Brief>& backups,
                                        Seconds archive_keep_within, WallTime now) const;
