@@ -1,11 +1,13 @@
 #include "exporter/host_files/keeper.h"
 
+#include "exporter/host_files/protection.h"
 #include "exporter/host_files/store.h"
 
 namespace warden::host_files {
 namespace {
 
 constexpr Seconds kStoreInterval{10};
+constexpr std::chrono::minutes kRecordInterval{1};
 constexpr std::chrono::hours kMaintenanceInterval{1};
 
 }  // namespace
@@ -28,9 +30,12 @@ Status Keeper::Poll() {
     next_maintenance_ = env_.clock.Steady() + kMaintenanceInterval;
     WARDEN_RETURN_IF_ERROR(MaintainVersions(cluster_, env_));
   }
-  WARDEN_ASSIGN_OR_RETURN(const bool is_new, StoreSealed(cluster_, env_));
-  if (is_new) on_stored_();
-  return {};
+  const Result<bool> is_new = StoreSealed(cluster_, env_);
+  if (is_new.ok() && *is_new) on_stored_();
+  if (env_.clock.Steady() < next_record_) return is_new.status();
+  next_record_ = env_.clock.Steady() + kRecordInterval;
+  const Status recorded = RecordProtection(cluster_, env_);
+  return is_new.ok() ? recorded : is_new.status();
 }
 
 }  // namespace warden::host_files

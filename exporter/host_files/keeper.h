@@ -26,6 +26,7 @@ class Keeper {
   const Env env_;
   const std::function<void()> on_stored_;
   SteadyTime next_maintenance_{};
+  SteadyTime next_record_{};
   Code logged_ = Code::kOk;
   Background thread_;
 };

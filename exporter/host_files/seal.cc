@@ -22,6 +22,7 @@ constexpr Seconds kSettleTime{1};
 constexpr Seconds kEncryptTimeout{60};
 constexpr Seconds kWatchOverdue{120};
 constexpr std::chrono::hours kCronOverdue{25};
+constexpr std::chrono::hours kManifestAbsenceMax{1};
 
 Collected CollectSettled(const config::FilesConfig& config, const Env& env,
                          const std::vector<machine::Mount>& initial_mounts) {
@@ -126,6 +127,11 @@ void SealReport::ListFields(RecordFields& fields) {
   fields("checked", checked);
   fields("overdue", overdue);
   fields("error", error, Presence::kOptional);
+  fields("manifests_changed", manifests_changed, Presence::kAdded);
+}
+
+bool SealReport::AreManifestsUnsettled() const {
+  return std::chrono::abs(checked - manifests_changed) < kManifestAbsenceMax;
 }
 
 Files::Path SealedArchivePath(const config::ClusterConfig& cluster) {

@@ -21,7 +21,10 @@ struct SealReport {
   WallTime checked = {};
   WallTime overdue = {};  // after this time, the files count as unwatched
   std::string error = {};
+  WallTime manifests_changed = {};  // when a manifest was last added, moved or removed
 
+  // Whether a missing manifest has probably been moved aside only to restart its pod.
+  bool AreManifestsUnsettled() const;
   void ListFields(RecordFields& fields);
 };
 

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <memory>
 #include <random>
+#include <set>
 
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/record_store.h"
 #include "exporter/disk/reservation.h"
-#include "exporter/host_files/seal.h"
 #include "exporter/offsite/store.h"
 
 namespace warden::host_files {
@@ -26,12 +26,26 @@ bool IsRateLimited(const std::vector<FileVersion>& own, WallTime now) {
          std::chrono::abs(now - own.back().stored) < std::chrono::hours(1);
 }
 
-// Null if another process is doing the same work.
-Result<std::unique_ptr<FileLock>> TryLock(Files& files, const Files::Path& folder) {
-  WARDEN_RETURN_IF_ERROR(files.MakeDirectories(folder));
-  auto lock = files.Lock(folder / backup::kLockName);
-  if (lock.status().code() == Code::kFailedPrecondition) return std::unique_ptr<FileLock>();
-  return lock;
+// `files seal` forgets the earlier manifests at a reboot, so the comparison happens here. A pod
+// that stays away while the control plane's own pods are in place was removed on purpose.
+FileVersion AddMissingManifests(const SealReport& report, const FileVersion& previous) {
+  FileVersion sealed = report.version;
+  if (sealed.missing_manifests.empty() && !report.AreManifestsUnsettled()) return sealed;
+  std::set<std::string> known(previous.missing_manifests.begin(), previous.missing_manifests.end());
+  if (previous.manifests) known.insert(previous.manifests->begin(), previous.manifests->end());
+  std::erase_if(known, [&](const std::string& path) { return sealed.HasManifest(path); });
+  known.insert(sealed.missing_manifests.begin(), sealed.missing_manifests.end());
+  sealed.missing_manifests.assign(known.begin(), known.end());
+  return sealed;
+}
+
+bool Covers(const FileVersion& stored, const FileVersion& sealed) {
+  if (stored.recipients != sealed.recipients) return false;
+  if (!std::ranges::includes(stored.stamps, sealed.stamps)) return false;
+  if (stored.manifests == sealed.manifests && stored.IsComplete() == sealed.IsComplete())
+    return true;
+  // The record is outdated. But with fewer files, only a whole control plane may replace it.
+  return stored.stamps != sealed.stamps && !(sealed.has_api_server && sealed.IsComplete());
 }
 
 Result<backup::SummaryPtr> ReadCatalogue(const config::ClusterConfig& cluster, Files& files) {
@@ -69,21 +83,30 @@ Result<std::vector<backup::Brief>> ListKnownBackups(const config::ClusterConfig&
   return backups;
 }
 
-Result<std::optional<FileVersion>> FindCurrent(const config::ClusterConfig& cluster,
-                                               const FileVersion& sealed, Files& files) {
+Result<std::unique_ptr<FileLock>> TryLockFolder(const config::ClusterConfig& cluster,
+                                                Files& files) {
   const Files::Path folder = FolderOf(cluster);
+  WARDEN_RETURN_IF_ERROR(files.MakeDirectories(folder));
+  auto lock = files.Lock(folder / backup::kLockName);
+  if (lock.status().code() == Code::kFailedPrecondition) return std::unique_ptr<FileLock>();
+  return lock;
+}
+
+Result<Comparison> CompareWithStored(const config::ClusterConfig& cluster, const SealReport& report,
+                                     Files& files) {
+  const Files::Path folder = FolderOf(cluster);
+  Comparison result{.sealed = report.version};
   WARDEN_ASSIGN_OR_RETURN(const auto keys, DigestKeys::Read(cluster.backup->manifest_key_file));
-  WARDEN_ASSIGN_OR_RETURN(const auto stored, FileVersions::Read(files, folder, keys));
-  std::optional<FileVersion> newest = stored.At(sealed.host, WallTime::max());
-  if (!newest || newest->recipients != sealed.recipients ||
-      !std::ranges::includes(newest->stamps, sealed.stamps)) {
-    return std::optional<FileVersion>();
-  }
+  WARDEN_ASSIGN_OR_RETURN(result.stored, FileVersions::Read(files, folder, keys));
+  const std::optional<FileVersion> newest = result.stored.At(report.version.host, WallTime::max());
+  if (!newest) return result;
+  result.sealed = AddMissingManifests(report, *newest);
+  if (!Covers(*newest, result.sealed)) return result;
   WARDEN_ASSIGN_OR_RETURN(
       const auto archive,
       IfPresent(files.ReadAll(folder / newest->ArchiveName(), offsite::kFileVersionBytesMax)));
-  if (!archive || !newest->CheckArchive(*archive).ok()) newest.reset();
-  return newest;
+  if (archive && newest->CheckArchive(*archive).ok()) result.current = newest;
+  return result;
 }
 
 Result<bool> StoreSealed(const config::ClusterConfig& cluster, const Env& env) {
@@ -92,16 +115,16 @@ Result<bool> StoreSealed(const config::ClusterConfig& cluster, const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const auto report,
                           IfPresent(LoadRecord<SealReport>(files, SealReportPath(cluster))));
   if (!report || !report->error.empty()) return false;
-  WARDEN_ASSIGN_OR_RETURN(const auto lock, TryLock(files, folder));
-  WARDEN_ASSIGN_OR_RETURN(const auto current, FindCurrent(cluster, report->version, files));
-  if (!lock || current) return false;
+  WARDEN_ASSIGN_OR_RETURN(const auto lock, TryLockFolder(cluster, files));
+  WARDEN_ASSIGN_OR_RETURN(Comparison compared, CompareWithStored(cluster, *report, files));
+  if (!lock || compared.current) return false;
 
-  FileVersion version = report->version;
+  FileVersion version = compared.sealed;
   WARDEN_ASSIGN_OR_RETURN(const std::string archive,
                           files.ReadAll(SealedArchivePath(cluster), offsite::kFileVersionBytesMax));
   if (!version.CheckArchive(archive).ok()) return false;  // its report is about to follow
   WARDEN_ASSIGN_OR_RETURN(const auto keys, DigestKeys::Read(cluster.backup->manifest_key_file));
-  WARDEN_ASSIGN_OR_RETURN(auto stored, FileVersions::Read(files, folder, keys));
+  FileVersions& stored = compared.stored;
   const std::vector<FileVersion> own = stored.OfHost(version.host);
   version.stored = env.clock.Now();
   if (IsRateLimited(own, version.stored)) return false;
@@ -138,7 +161,7 @@ Status MaintainVersions(const config::ClusterConfig& cluster, const Env& env) {
   Files& files = env.files;
   const config::BackupConfig& config = *cluster.backup;
   const Files::Path folder = FolderOf(cluster);
-  WARDEN_ASSIGN_OR_RETURN(const auto lock, TryLock(files, folder));
+  WARDEN_ASSIGN_OR_RETURN(const auto lock, TryLockFolder(cluster, files));
   if (!lock) return {};
   WARDEN_ASSIGN_OR_RETURN(const auto keys, DigestKeys::Read(config.manifest_key_file));
   WARDEN_ASSIGN_OR_RETURN(const auto stored, FileVersions::Read(files, folder, keys));

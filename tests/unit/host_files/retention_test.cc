@@ -77,7 +77,9 @@ class FileStoreTest : public ::testing::Test {
                                         .since = clock_.Now(),
                                         .size_bytes = content.size(),
                                         .sha256 = FormatHex(digest.Digest()),
+                                        .has_api_server = true,
                                         .stamps = {content}},
+                            .checked = clock_.Now(),
                             .overdue = clock_.Now() + hours(1)};
     EXPECT_TRUE(SaveRecord(env_.files, SealReportPath(cluster_), report).ok());
     return *StoreSealed(cluster_, env_);
