@@ -15,6 +15,7 @@
 #include "exporter/cli/flags/dry_run.h"
 #include "exporter/cli/flags/source_flags.h"
 #include "exporter/cli/output/output.h"
+#include "exporter/host_files/protection.h"
 #include "exporter/host_files/store.h"
 #include "exporter/offsite/copier.h"
 #include "exporter/offsite/fetch.h"
@@ -168,7 +169,8 @@ int RunBackupCopy(Console& console, const BackupOffsiteFlags& flags) {
   int exit_code = kSuccess;
   if (cluster.backup->files && !flags.dry_run.given()) {
     for (const Status& step : {host_files::MaintainVersions(cluster, command.env()),
-                               host_files::StoreSealed(cluster, command.env()).status()}) {
+                               host_files::StoreSealed(cluster, command.env()).status(),
+                               host_files::RecordProtection(cluster, command.env())}) {
       if (!step.ok()) exit_code = Fail(console, kFailed, step.WithContext("control plane files"));
     }
   }
