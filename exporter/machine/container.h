@@ -26,6 +26,9 @@ Result<Launch> LaunchInContainer(const SettingsFiles& files, const Launch& outsi
 struct Volume {
   Files::Path on_host;
   Files::Path in_container;
+  // Only for a static pod's volumes.
+  bool is_read_only = false;
+  std::string type = {};  // of the hostPath, such as "DirectoryOrCreate"
 };
 std::vector<Volume> VolumesOf(const std::vector<std::string>& command);
 

@@ -1,6 +1,7 @@
 #include "exporter/machine/static_pod.h"
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -40,6 +41,7 @@ const config::TreeNode* FindContainer(const config::TreeNode& spec, std::string_
 }
 
 void ReadContainer(const config::TreeNode& container, StaticPod& pod) {
+  pod.container = TextOf(container, "name");
   pod.image = TextOf(container, "image");
   for (const char* key : {"command", "args"}) {
     for (const config::TreeNode* word : ListOf(container, key)) pod.command.push_back(word->text);
@@ -64,38 +66,68 @@ void ReadUser(const config::TreeNode& spec, const config::TreeNode& container, S
 }
 
 void ReadMounts(const config::TreeNode& spec, const config::TreeNode& container, StaticPod& pod) {
-  std::map<std::string, std::string> volumes;
+  std::map<std::string, const config::TreeNode*> volumes;
   for (const config::TreeNode* volume : ListOf(spec, "volumes")) {
     const config::TreeNode* host = volume->Find("hostPath");
-    if (host != nullptr) volumes[TextOf(*volume, "name")] = TextOf(*host, "path");
+    if (host != nullptr && !TextOf(*host, "path").empty()) volumes[TextOf(*volume, "name")] = host;
   }
   for (const config::TreeNode* mount : ListOf(container, "volumeMounts")) {
     const auto volume = volumes.find(TextOf(*mount, "name"));
     const std::string path = TextOf(*mount, "mountPath");
-    if (volume == volumes.end() || volume->second.empty() || path.empty()) continue;
-    pod.mounts.push_back({fs::path(volume->second) / TextOf(*mount, "subPath"), path});
+    if (volume == volumes.end() || path.empty()) continue;
+    pod.mounts.push_back(
+        {.on_host = fs::path(TextOf(*volume->second, "path")) / TextOf(*mount, "subPath"),
+         .in_container = path,
+         .is_read_only = config::ParseOldBoolean(TextOf(*mount, "readOnly")).value_or(false),
+         .type = TextOf(*volume->second, "type")});
   }
 }
 
-StaticPod ReadPod(const config::TreeNode& root, std::string_view container_name,
-                  config::Problems& problems) {
-  StaticPod pod;
+// Without a name, reads all containers.
+std::vector<StaticPod> ReadPod(const config::TreeNode& root,
+                               std::optional<std::string_view> container_name,
+                               config::Problems& problems) {
+  StaticPod common;
   if (TextOf(root, "kind") != "Pod")
     problems.Add(root.at, config::PathOf(root, "kind"), "is not Pod");
   if (const config::TreeNode* metadata = root.Find("metadata"))
-    pod.name = TextOf(*metadata, "name");
+    common.name = TextOf(*metadata, "name");
   const config::TreeNode* spec = root.Find("spec");
   if (spec == nullptr) {
     problems.Add(root.at, config::PathOf(root, "spec"), "is required");
-    return pod;
+    return {};
   }
-  pod.host_network = config::ParseOldBoolean(TextOf(*spec, "hostNetwork")).value_or(false);
-  const config::TreeNode* container = FindContainer(*spec, container_name, problems);
-  if (container == nullptr) return pod;
-  ReadContainer(*container, pod);
-  ReadUser(*spec, *container, pod);
-  ReadMounts(*spec, *container, pod);
-  return pod;
+  common.host_network = config::ParseOldBoolean(TextOf(*spec, "hostNetwork")).value_or(false);
+  std::vector<const config::TreeNode*> containers;
+  if (!container_name) {
+    containers = ListOf(*spec, "containers");
+    std::ranges::copy(ListOf(*spec, "initContainers"), std::back_inserter(containers));
+  } else if (const config::TreeNode* named = FindContainer(*spec, *container_name, problems)) {
+    containers = {named};
+  }
+  std::vector<StaticPod> pods;
+  for (const config::TreeNode* container : containers) {
+    StaticPod& pod = pods.emplace_back(common);
+    ReadContainer(*container, pod);
+    ReadUser(*spec, *container, pod);
+    ReadMounts(*spec, *container, pod);
+  }
+  return pods;
+}
+
+Result<std::vector<StaticPod>> ParseManifest(std::string_view text,
+                                             std::optional<std::string_view> container,
+                                             const fs::path& file) {
+  config::Problems problems;
+  const std::unique_ptr<const config::TreeNode> root = config::ReadYaml(text, problems);
+  std::vector<StaticPod> pods;
+  if (root != nullptr && root->kind != config::Kind::kMapping) {
+    problems.Add(root->at, config::PathOf(*root), "must be a mapping");
+  } else if (root != nullptr) {
+    pods = ReadPod(*root, container, problems);
+  }
+  WARDEN_RETURN_IF_ERROR(problems.ToStatus(file.string()));
+  return pods;
 }
 
 }  // namespace
@@ -117,16 +149,13 @@ std::optional<fs::path> StaticPod::HostPath(const fs::path& path) const {
 
 Result<StaticPod> ParseStaticPod(std::string_view text, std::string_view container,
                                  const fs::path& file) {
-  config::Problems problems;
-  const std::unique_ptr<const config::TreeNode> root = config::ReadYaml(text, problems);
-  StaticPod pod;
-  if (root != nullptr && root->kind != config::Kind::kMapping) {
-    problems.Add(root->at, config::PathOf(*root), "must be a mapping");
-  } else if (root != nullptr) {
-    pod = ReadPod(*root, container, problems);
-  }
-  WARDEN_RETURN_IF_ERROR(problems.ToStatus(file.string()));
-  return pod;
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<StaticPod> pods, ParseManifest(text, container, file));
+  return pods.front();
+}
+
+Result<std::vector<StaticPod>> ParseStaticPodContainers(std::string_view text,
+                                                        const fs::path& file) {
+  return ParseManifest(text, std::nullopt, file);
 }
 
 std::optional<std::string> ImageVersion(std::string_view image) {

@@ -17,7 +17,8 @@
 namespace warden::machine {
 
 struct StaticPod {
-  std::string name;   // metadata.name
+  std::string name;  // metadata.name
+  std::string container;
   std::string image;  // "registry.k8s.io/etcd:3.5.15-0"
   bool host_network = false;
   std::string run_as_user;  // of securityContext, the container's first; empty: the image's user
@@ -41,6 +42,10 @@ struct StaticPod {
 // kInvalidArgument says where it is wrong, as a configuration's errors do; `file` is only named.
 Result<StaticPod> ParseStaticPod(std::string_view text, std::string_view container,
                                  const std::filesystem::path& file);
+
+// The same for each container and init container.
+Result<std::vector<StaticPod>> ParseStaticPodContainers(std::string_view text,
+                                                        const std::filesystem::path& file);
 
 // The version that the tag of an image starts with: "3.5.15" of "registry.k8s.io/etcd:3.5.15-0" or
 // "quay.io/coreos/etcd:v3.5.15"; nullopt if it has no such tag.
