@@ -6,10 +6,7 @@ import unittest
 
 from support import pod_specs, rendered, tool, values
 
-USUAL_MOUNTS = {
-    "/etc/kubernetes",
-    *(f"/var/lib/kubelet/{name}" for name in ("pki", "config.yaml", "kubeadm-flags.env")),
-}
+USUAL_MOUNTS = {"/etc/kubernetes", "/var/lib/kubelet"}
 
 
 def setUpModule() -> None:
@@ -28,7 +25,10 @@ def list_added_mounts(*paths: str) -> set[str]:
     mounts = [each for each in container["volumeMounts"] if each["name"].startswith("warden-files")]
     if not all(each["readOnly"] and sources[each["name"]] == each["mountPath"] for each in mounts):
         raise AssertionError(f"a mount is writable or in the wrong place: {json.dumps(mounts)}")
-    return {each["mountPath"] for each in mounts} ^ USUAL_MOUNTS
+    mounted = [each["mountPath"] for each in mounts]
+    if container["env"] != [{"name": "ETCD_WARDEN_MOUNTED_PATHS", "value": ":".join(mounted)}]:
+        raise AssertionError(f"the container is misinformed of its mounts: {container['env']}")
+    return set(mounted) ^ USUAL_MOUNTS
 
 
 class SealedPaths(unittest.TestCase):
@@ -37,7 +37,7 @@ class SealedPaths(unittest.TestCase):
         self.assertEqual({"/etc/secrets", "/srv/kms", "/opt/keys"}, list_added_mounts(*paths))
 
     def test_a_file_in_a_mounted_directory_gets_no_mount(self) -> None:
-        paths = ("/etc/kubernetes/a.yaml", "/etc/kubernetes/enc/b.key")
+        paths = ("/etc/kubernetes/a.yaml", "/etc/kubernetes/enc/b.key", "/var/lib/kubelet/c.yaml")
         self.assertEqual(set(), list_added_mounts(*paths))
 
     def test_system_directories_are_not_exposed(self) -> None:
@@ -47,7 +47,6 @@ class SealedPaths(unittest.TestCase):
             "/root",
             "/home/admin",
             "/var/lib",
-            "/var/lib/kubelet",
             "/etc/ssl",
         )
         paths = {f"{each}/keys.yaml" for each in (*directories, "/etc/etcd-warden", "/usr/bin")}

@@ -60,7 +60,8 @@ etcd:
   config: {}
   # An etcd image at least as new as the cluster, with `etcd` in its PATH. It runs as an idle second container that
   # provides the binary for restore tests, and also works without `service`. Without a compatible binary, restore tests
-  # only verify files.
+  # only verify files. "auto" takes the image of kubeadm's etcd pods at each install and upgrade. If there are none, and
+  # in `helm template`, it is registry.k8s.io/etcd:3.6.4-0.
   image: ""
 
 # Off-site storage for the backups and archive, shared by all replicas. Applies to etcd.service, or to the only
@@ -98,8 +99,9 @@ controlPlaneFiles:
   # age public keys whose private keys are not in the cluster. With backups.drillsDecrypt=false, the default is
   # backups.ageRecipients.
   ageRecipients: []
-  # More paths on the node, including an encryption configuration outside /etc/kubernetes. Keep that file in a directory
-  # of its own, so that the pod can follow when it is replaced.
+  # More paths on the node. List every directory outside /etc/kubernetes and /var/lib/kubelet that the static pods use,
+  # such as /etc/haproxy; `status` reports those that are missing. Prefer directories to files, so that the pod can follow
+  # when a file is replaced.
   paths: []
 
 # The etcd-warden configuration; see docs/reference/configuration.md. Lists are replaced, not merged. The default

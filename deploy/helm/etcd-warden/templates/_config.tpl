@@ -28,6 +28,7 @@
 {{- include "etcd-warden.checkMode" . }}
 {{- include "etcd-warden.checkBackups" . }}
 {{- include "etcd-warden.checkMonitoring" .Values }}
+{{- include "etcd-warden.checkOperator" . }}
 {{- include "etcd-warden.checkReaders" . }}
 {{- include "etcd-warden.checkNodeTools" . }}
 {{- include "etcd-warden.checkControlPlaneFiles" . }}

@@ -57,7 +57,7 @@ seccompProfile: {type: RuntimeDefault}
 container only keeps such a process alive. The image may have no shell, and `etcd gateway` idles in
 every version. It listens on a free port of loopback, and leads to no etcd. */}}
 {{- define "etcd-warden.drillContainer" -}}
-{{- with (.Values.etcd).image -}}
+{{- with include "etcd-warden.drillImage" . -}}
 - name: etcd-for-drills
   image: {{ quote . }}
   imagePullPolicy: IfNotPresent
@@ -68,6 +68,22 @@ every version. It listens on a free port of loopback, and leads to no etcd. */}}
   securityContext:
     {{- include "etcd-warden.securityContext" $ | nindent 4 }}
 {{- end }}
+{{- end }}
+
+{{- /* The nodes already have the image of kubeadm's etcd pods. Without a cluster to ask, as in `helm template`, "auto" is
+a recent release, which can also start from the backups of older ones. */}}
+{{- define "etcd-warden.drillImage" -}}
+{{- $image := default "" (.Values.etcd).image }}
+{{- if eq $image "auto" }}
+{{- $used := list }}
+{{- range (lookup "v1" "Pod" "kube-system" "").items }}
+{{- if eq (dig "metadata" "labels" "component" "" .) "etcd" }}
+{{- range .spec.containers }}{{ if eq .name "etcd" }}{{ $used = append $used .image }}{{ end }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $image = sortAlpha $used | last | default "registry.k8s.io/etcd:3.6.4-0" }}
+{{- end }}
+{{- $image }}
 {{- end }}
 
 {{- define "etcd-warden.args" -}}

@@ -17,6 +17,35 @@
 {{- if and (include "etcd-warden.inCluster" $root) $enabled }}true{{ end }}
 {{- end }}
 
+{{- /* Helm's own error for a missing CRD does not say which value asks for it. The check is skipped in `helm template`,
+which knows no kinds, and in Argo CD, which gets no result from a lookup and may install the CRDs with this chart. */}}
+{{- define "etcd-warden.checkOperator" -}}
+{{- $scrape := .Values.scrapeConfig }}
+{{- $needs := list
+      (list "serviceMonitor.enabled=false" (include "etcd-warden.monitors" (list . "ServiceMonitor")) "v1/ServiceMonitor")
+      (list "prometheusRule.enabled=false" (include "etcd-warden.monitors" (list . "PrometheusRule")) "v1/PrometheusRule")
+      (list "alertmanagerConfig.enabled=false" .Values.alertmanagerConfig.enabled "v1alpha1/AlertmanagerConfig")
+      (list "scrapeConfig.memberMetrics=" $scrape.memberMetrics "v1alpha1/ScrapeConfig")
+      (list "scrapeConfig.clusters.enabled=false" $scrape.clusters.enabled "v1alpha1/ScrapeConfig")
+      (list "scrapeConfig.members.enabled=false" ($scrape.members).enabled "v1alpha1/ScrapeConfig")
+      (list "scrapeConfig.native.enabled=false" $scrape.native.enabled "v1alpha1/ScrapeConfig") }}
+{{- $kinds := list }}
+{{- $switches := list }}
+{{- range $needs }}
+{{- if and (index . 1) (not ($.Capabilities.APIVersions.Has (print "monitoring.coreos.com/" (last .)))) }}
+{{- $kinds = append $kinds (last . | base) }}
+{{- $switches = append $switches (first .) }}
+{{- end }}
+{{- end }}
+{{- if and $kinds (include "etcd-warden.inCluster" .) (.Capabilities.APIVersions.Has "v1/Namespace") }}
+{{- if lookup "v1" "Namespace" "" "kube-system" }}
+{{- fail (printf (print "the cluster lacks the Prometheus Operator's CRDs for %s. Install the operator, or add --set %s. "
+      "If prepare-chart wrote your values, you can instead repeat it in the same directory with --prometheus-release none")
+      (uniq $kinds | join ", ") (join "," $switches)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- /* How Prometheus speaks to etcd-warden's own HTTP server. */}}
 {{- define "etcd-warden.httpClient" -}}
 {{- $client := dict }}

@@ -35,13 +35,16 @@ variables and read-only mounts, because the endpoint, region and CA can come fro
 {{- end }}
 
 {{- /* The mounts of the seal-files container. A mounted file keeps its old contents when the node replaces it, so a
-configuration file is mounted through its directory. That is not worth exposing a system directory, or the kubelet's
-with every pod's Secrets. `files seal` reports it when a file in one of those has been replaced. */}}
+configuration file is mounted through its directory. That is not worth exposing a system directory; `files seal`
+reports it when a file in one of those has been replaced.
+
+The kubelet's directory is the exception. Only some nodes have instance-config.yaml, and no hostPath type can mount an
+optional file: File would keep the pod from starting, and the others would create something that breaks kubeadm. */}}
 {{- define "etcd-warden.sealedPaths" -}}
 {{- $system := print "^(/[^/]*|/var/[^/]+|/(bin|boot|dev|home|lib|lib64|proc|root|run|sbin|sys|usr|var/run|etc/systemd)/.*"
       "|/etc/(default|etcd-warden|pki|ssh|ssl|ssl/private|sysconfig|systemd)"
-      "|/var/lib/(containerd|containers|docker|etcd|etcd-warden|k0s|k0s/kubelet|kubelet|rancher|rancher/[^/]+))$" }}
-{{- $paths := list "/etc/kubernetes" "/var/lib/kubelet/pki" "/var/lib/kubelet/config.yaml" "/var/lib/kubelet/kubeadm-flags.env" }}
+      "|/var/lib/(containerd|containers|docker|etcd|etcd-warden|k0s|k0s/kubelet|rancher|rancher/[^/]+))$" }}
+{{- $paths := list "/etc/kubernetes" "/var/lib/kubelet" }}
 {{- range .Values.controlPlaneFiles.paths }}
 {{- $path := clean . }}
 {{- if and (regexMatch "\\.(ya?ml|json|conf|env)$" $path) (not (regexMatch $system (dir $path))) }}{{ $path = dir $path }}{{ end }}
@@ -62,6 +65,10 @@ with every pod's Secrets. `files seal` reports it when a file in one of those ha
   image: {{ include "etcd-warden.image" . | quote }}
   imagePullPolicy: {{ .Values.image.pullPolicy }}
   command: [etcd-warden, files, seal, --watch, --config.file=/etc/etcd-warden/etcd-warden.yaml]
+  env:
+    {{- /* Any other path shows the image, which says nothing about the node. */}}
+    - name: ETCD_WARDEN_MOUNTED_PATHS
+      value: {{ include "etcd-warden.sealedPaths" . | fromYamlArray | join ":" | quote }}
   resources:
     requests: {cpu: 1m, memory: 16Mi}
     limits: {memory: 128Mi}
@@ -74,7 +81,13 @@ with every pod's Secrets. `files seal` reports it when a file in one of those ha
     - {name: warden-config, mountPath: /etc/etcd-warden, readOnly: true}
     - {name: warden-sealed, mountPath: /run/etcd-warden-files}
     {{- range $index, $path := include "etcd-warden.sealedPaths" . | fromYamlArray }}
-    - {name: warden-files-{{ $index }}, mountPath: {{ quote $path }}, readOnly: true}
+    - name: warden-files-{{ $index }}
+      mountPath: {{ quote $path }}
+      readOnly: true
+      {{- if eq $path "/var/lib/kubelet" }}
+      {{- /* Otherwise the container would keep other pods' volumes mounted after the kubelet has released them. */}}
+      mountPropagation: HostToContainer
+      {{- end }}
     {{- end }}
 {{- end }}
 {{- end }}
@@ -89,7 +102,7 @@ with every pod's Secrets. `files seal` reports it when a file in one of those ha
   hostPath: {path: /run/etcd-warden-files, type: DirectoryOrCreate}
 {{- range $index, $path := include "etcd-warden.sealedPaths" . | fromYamlArray }}
 - name: warden-files-{{ $index }}
-  {{- /* Without a type, the runtime would create a directory in place of a missing kubelet file. */}}
+  {{- /* Without a type, the runtime would create a directory in place of a missing file. */}}
   hostPath: {path: {{ quote $path }}{{ if regexMatch "\\.(ya?ml|env)$" $path }}, type: File{{ end }}}
 {{- end }}
 {{- end }}
