@@ -212,8 +212,9 @@ warden_module(offsite
 
 warden_module(host_files
   LAYER stores
-  USES backup base config disk machine offsite
-  SOURCES collect.cc discover.cc extract.cc keeper.cc protection.cc repository.cc seal.cc store.cc)
+  USES backup base config datadir disk machine offsite
+  SOURCES collect.cc discover.cc extract.cc keeper.cc kubelet.cc pods.cc protection.cc references.cc
+          repository.cc seal.cc selection.cc store.cc)
 
 warden_module(deletions
   LAYER stores
@@ -372,7 +373,7 @@ warden_module(doctor
 warden_module(setup
   LAYER faces
   USES backup base config datadir doctor drill etcd host_files kubernetes machine manual offsite recover workload
-  SOURCES alert_rules.cc chart_files.cc node_tools.cc rule_overrides.cc template_check.cc
+  SOURCES alert_rules.cc chart_files.cc earlier_chart.cc node_tools.cc rule_overrides.cc template_check.cc
           choose_target.cc config_text.cc copies_plan.cc credential_watcher.cc destination.cc discovery.cc
           first_look.cc installation.cc installation_plan.cc key_file.cc rclone_settings.cc service_plan.cc
           files_service.cc target.cc watcher_unit.cc

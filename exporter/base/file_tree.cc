@@ -120,25 +120,41 @@ Result<PathInfo> InspectPath(const Files::Path& path) {
                   .changed = WallTimeOf(found.st_ctim)};
 }
 
-Result<std::vector<TreeEntry>> FindMissingEntries(const Files::Path& root,
-                                                  const std::vector<TreeEntry>& entries) {
+Result<TreeDifference> CompareEntries(const Files::Path& root,
+                                      const std::vector<TreeEntry>& entries) {
   WARDEN_RETURN_IF_ERROR(CheckEntriesStayInside(entries));
-  std::vector<TreeEntry> missing;
+  TreeDifference difference;
   for (const TreeEntry& entry : entries) {
     const Files::Path path = root / entry.path;
     struct stat found = {};
     if (::lstat(path.c_str(), &found) != 0) {
       if (errno != ENOENT) return SystemError("read", path);
-      missing.push_back(entry);
+      difference.missing.push_back(entry);
       continue;
     }
     WARDEN_ASSIGN_OR_RETURN(const bool is_same, IsSameOnDisk(path, found, entry));
     if (is_same) continue;
-    return Status(Code::kAlreadyExists,
-                  path.string() + (S_ISLNK(found.st_mode) ? " is a symbolic link"
-                                                          : " exists with different contents"));
+    if (S_ISDIR(found.st_mode))
+      return Status(Code::kAlreadyExists, path.string() + " is a directory");
+    if (entry.kind == TreeEntry::Kind::kDirectory) {
+      const char* kind = S_ISLNK(found.st_mode) ? " is a symbolic link" : " is not a directory";
+      return Status(Code::kAlreadyExists, path.string() + kind);
+    }
+    difference.changed.push_back(entry);
   }
-  return missing;
+  return difference;
+}
+
+Status RenameEntry(const Files::Path& root, const TreeEntry& entry, const std::string& name) {
+  const Files::Path path = root / entry.path;
+  WARDEN_ASSIGN_OR_RETURN(const Descriptor parent,
+                          OpenBeneath(root, Files::Path(entry.path).parent_path()));
+  // Unlike a rename, a hard link fails on every file system if the name is taken.
+  if (::linkat(parent.get(), path.filename().c_str(), parent.get(), name.c_str(), 0) != 0 ||
+      ::unlinkat(parent.get(), path.filename().c_str(), 0) != 0) {
+    return SystemError("rename", path);
+  }
+  return {};
 }
 
 Status CreateEntries(const Files::Path& root, const std::vector<TreeEntry>& entries) {

@@ -33,14 +33,23 @@ struct PathInfo {
 // Follows symbolic links.
 Result<PathInfo> InspectPath(const Files::Path& path);
 
-// Returns the entries that do not exist below `root`. Fails with kAlreadyExists if something else
-// is in the place of an entry. Fails with kDataLoss if an entry could reach outside `root`: each
-// must follow its parent directory, and a link must point to a name in its own directory.
-Result<std::vector<TreeEntry>> FindMissingEntries(const Files::Path& root,
-                                                  const std::vector<TreeEntry>& entries);
+struct TreeDifference {
+  std::vector<TreeEntry> missing = {};
+  std::vector<TreeEntry> changed = {};  // another file or link is in their place
+};
 
-// Creates the result of FindMissingEntries, durably. Never replaces a file or follows a link below
-// `root`. Drops the setuid and setgid bits, and sets the owners only if the caller is root.
+// Compares the entries with what is below `root`. Fails with kAlreadyExists if only one of the two
+// is a directory. Fails with kDataLoss if an entry could reach outside `root`: each must follow its
+// parent directory, and a link must point to a name in its own directory.
+Result<TreeDifference> CompareEntries(const Files::Path& root,
+                                      const std::vector<TreeEntry>& entries);
+
+// Creates missing entries, durably. Never replaces a file or follows a link below `root`. Drops the
+// setuid and setgid bits, and sets the owners only if the caller is root.
 Status CreateEntries(const Files::Path& root, const std::vector<TreeEntry>& entries);
+
+// Gives the file or link in the place of `entry` another name in its directory. Never replaces a
+// file or follows a link below `root`.
+Status RenameEntry(const Files::Path& root, const TreeEntry& entry, const std::string& name);
 
 }  // namespace warden

@@ -1,15 +1,27 @@
 // Writes decrypted files below a directory.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "exporter/base/file_tree.h"
 
 namespace warden::host_files {
 
-// Returns the entries that were missing. Identical files are left alone, so it can be repeated.
-// If any file differs, nothing is written.
-Result<std::vector<TreeEntry>> Extract(const std::vector<TreeEntry>& entries,
-                                       const Files::Path& root, bool is_preview);
+struct ExtractOptions {
+  bool is_preview = false;
+  bool replaces = false;  // otherwise nothing is written if any file differs
+  WallTime now = {};      // for the names of the replaced files
+};
+
+struct Extracted {
+  std::vector<TreeEntry> written = {};
+  std::vector<std::string> kept = {};   // the new paths of the replaced files
+  std::vector<Remedy> next_steps = {};  // only if `root` is this host's own
+};
+
+// Identical files are left alone, so it can be repeated.
+Result<Extracted> Extract(const std::vector<TreeEntry>& entries, const Files::Path& root,
+                          const ExtractOptions& options);
 
 }  // namespace warden::host_files

@@ -19,7 +19,7 @@
 namespace warden::host_files {
 namespace {
 
-// Long enough for a reboot, or for a new version whose upload waits behind that of a backup.
+// Long enough for a reboot, or for a new version that waits for a large backup to upload.
 constexpr std::chrono::minutes kProtectionGrace{10};
 
 Finding AboutFiles(Severity severity, std::string found) {
@@ -87,7 +87,7 @@ Result<std::string> FindLackingDestination(const config::BackupConfig& backup,
 std::optional<Lapse> FindSealingLapse(const std::optional<SealReport>& report, WallTime now) {
   if (!report)
     return Lapse{Lapse::Kind::kPending, "`files seal` is not running", AdviseOnSealing()};
-  // After the clock was set back, an old report would look fresh until the clock caught up.
+  // After the clock jumps backwards, an old report would look fresh until the clock caught up.
   if (now > report->overdue || report->checked > now + kProtectionGrace) {
     return Lapse{Lapse::Kind::kStopped,
                  "`files seal` last checked for changes " + Relative(report->checked, now),

@@ -1,6 +1,7 @@
 #include "exporter/host_files/repository.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "exporter/backup/catalogue.h"
@@ -26,6 +27,22 @@ Result<Item> FindById(const std::vector<Item>& items, const std::string& part,
   if (found != items.end()) return *found;
   return Status(Code::kNotFound, "there is no " + noun + " " + ToSingleLine(part, 64),
                 Remedy("see ", list));
+}
+
+// Returns how many files it added.
+std::size_t AddAbsentEntries(const std::vector<TreeEntry>& earlier,
+                             std::vector<TreeEntry>& entries) {
+  std::map<std::string, TreeEntry::Kind> known = {{"", TreeEntry::Kind::kDirectory}};
+  for (const TreeEntry& entry : entries) known.emplace(entry.path, entry.kind);
+  std::size_t added = 0;
+  for (const TreeEntry& entry : earlier) {
+    const auto parent = known.find(Files::Path(entry.path).parent_path());
+    if (parent == known.end() || parent->second != TreeEntry::Kind::kDirectory) continue;
+    if (!known.emplace(entry.path, entry.kind).second) continue;
+    entries.push_back(entry);
+    if (entry.kind != TreeEntry::Kind::kDirectory) ++added;
+  }
+  return added;
 }
 
 }  // namespace
@@ -69,8 +86,11 @@ Result<ChosenVersion> Repository::Choose(const VersionQuery& query) const {
                   Remedy("see ", {"help", {"control-plane-files"}}));
   }
   if (!query.id.empty()) {
-    WARDEN_ASSIGN_OR_RETURN(const auto version,
+    WARDEN_ASSIGN_OR_RETURN(const auto found,
                             FindById(stored_.versions, query.id, "version", {"files list"}));
+    // OfHost adds what the version's predecessors reveal about it.
+    WARDEN_ASSIGN_OR_RETURN(const auto version, FindById(stored_.OfHost(found.host), found.id,
+                                                         "version", {"files list"}));
     return ChosenVersion{.version = version};
   }
   std::optional<WallTime> time = query.time;
@@ -98,12 +118,35 @@ Result<ChosenVersion> Repository::Choose(const VersionQuery& query) const {
         "the files changed after backup " + latest->id +
         "; pass that ID if you restore it without the later writes from the archive");
   }
-  if (!version->has_api_server &&
+  if (!version->has_api_server && version->missing_manifests.empty() &&
       std::ranges::any_of(stored_.OfHost(query.host), &offsite::FileVersion::has_api_server)) {
     chosen.warnings.emplace_back(
         "this version has no API server manifest, but another one does; select it with --id");
   }
   return chosen;
+}
+
+Result<VersionContents> Repository::Read(const offsite::FileVersion& version,
+                                         const Files::Path& identity_file) const {
+  VersionContents contents;
+  WARDEN_ASSIGN_OR_RETURN(contents.entries, Decrypt(version, identity_file));
+  for (const offsite::FileVersion& donor : stored_.FindDonors(version)) {
+    const Result<std::vector<TreeEntry>> earlier = Decrypt(donor, identity_file);
+    if (!earlier.ok()) {
+      contents.notes.push_back("cannot read version " + donor.id + ": " + earlier.error().cause());
+      continue;
+    }
+    const std::size_t added = AddAbsentEntries(*earlier, contents.entries);
+    contents.notes.push_back("manifests were moved aside when this version was made, so version " +
+                             donor.id + " supplies " + Count(added, "file"));
+  }
+  offsite::FileVersion filled = version;
+  std::erase_if(filled.missing_manifests, [&](const std::string& path) {
+    return std::ranges::count(contents.entries, Files::Path(path).relative_path().string(),
+                              &TreeEntry::path) > 0;
+  });
+  contents.problems = filled.ListProblems();
+  return contents;
 }
 
 Result<std::string> Repository::ReadArchive(const offsite::FileVersion& version) const {

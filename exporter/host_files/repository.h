@@ -25,6 +25,12 @@ struct ChosenVersion {
   std::vector<std::string> warnings = {};
 };
 
+struct VersionContents {
+  std::vector<TreeEntry> entries = {};
+  std::vector<std::string> notes = {};
+  std::vector<std::string> problems = {};  // why needed files are still missing
+};
+
 class Repository {
  public:
   // `destination` may be null. `cluster` outlives the result, and needs no `backup.files` section.
@@ -34,14 +40,17 @@ class Repository {
 
   const offsite::FileVersions& stored() const { return stored_; }
   Result<ChosenVersion> Choose(const VersionQuery& query) const;
-  // Verifies the archive against its signed record, and decrypts it in memory.
-  Result<std::vector<TreeEntry>> Decrypt(const offsite::FileVersion& version,
-                                         const Files::Path& identity_file) const;
+  // Verifies the archive against its signed record, and decrypts it in memory. Manifests that were
+  // moved aside, and the files that they use, come from earlier versions.
+  Result<VersionContents> Read(const offsite::FileVersion& version,
+                               const Files::Path& identity_file) const;
 
  private:
   Repository(const config::ClusterConfig& cluster, Env env)
       : cluster_(cluster), env_(std::move(env)) {}
   Result<std::string> ReadArchive(const offsite::FileVersion& version) const;
+  Result<std::vector<TreeEntry>> Decrypt(const offsite::FileVersion& version,
+                                         const Files::Path& identity_file) const;
 
   const config::ClusterConfig& cluster_;
   Env env_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "exporter/base/act_as_owner.h"
+#include "exporter/base/environment.h"
 #include "exporter/base/host.h"
 #include "exporter/base/record_store.h"
 #include "exporter/base/sha256.h"
@@ -12,11 +13,14 @@
 #include "exporter/base/text.h"
 #include "exporter/base/text_file.h"
 #include "exporter/config/loader.h"
+#include "exporter/host_files/discover.h"
 #include "exporter/offsite/age.h"
 
 namespace warden::host_files {
 namespace {
 
+// The chart lists the node's paths that it has mounted, separated by colons.
+constexpr const char* kMountedPathsVariable = "ETCD_WARDEN_MOUNTED_PATHS";
 constexpr Seconds kSealInterval{10};
 constexpr Seconds kSettleTime{1};
 constexpr Seconds kEncryptTimeout{60};
@@ -26,10 +30,13 @@ constexpr std::chrono::hours kManifestAbsenceMax{1};
 
 Collected CollectSettled(const config::FilesConfig& config, const Env& env,
                          const std::vector<machine::Mount>& initial_mounts) {
+  std::vector<Files::Path> visible;
+  const std::string mounted = GetVariable(kMountedPathsVariable);
+  for (const std::string_view path : Split(mounted, ':')) {
+    if (!path.empty()) visible.emplace_back(path);
+  }
   const auto collect = [&] {
-    Selection selection = Discover(env.files);
-    selection.paths.insert(selection.paths.end(), config.paths.begin(), config.paths.end());
-    return Collect(env.files, selection, initial_mounts);
+    return Collect(env.files, Discover(env.files, config.paths, visible), initial_mounts);
   };
   Collected collected = collect();
   if (env.clock.Now() - collected.version.since >= kSettleTime) return collected;
@@ -112,7 +119,7 @@ std::set<std::string> SealAndListProblems(const Files::Path& config_file, const 
   for (const config::ClusterConfig& cluster : *clusters) {
     const Result<Collected> sealed = Seal(cluster, SealMode::kWatch, env, initial_mounts);
     if (sealed.ok()) {
-      problems.insert(sealed->version.omitted.begin(), sealed->version.omitted.end());
+      for (const std::string& problem : sealed->version.ListProblems()) problems.insert(problem);
     } else {
       problems.insert(sealed.error().message());
     }
@@ -176,7 +183,8 @@ Result<Collected> Seal(const config::ClusterConfig& cluster, SealMode mode, cons
         .version = collected.version,
         .checked = now,
         .overdue = now + (mode == SealMode::kWatch ? kWatchOverdue : Seconds(kCronOverdue)),
-        .error = sealed.cause()};
+        .error = sealed.cause(),
+        .manifests_changed = collected.manifests_changed};
     WARDEN_RETURN_IF_ERROR(
         Publish(env.files, SealReportPath(cluster), FormatRecord(WriteRecord(report))));
   }

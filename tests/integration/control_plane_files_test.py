@@ -218,9 +218,8 @@ class ControlPlaneFiles(ServiceTest):
         for command in ("backup take", "backup copy"):
             self.call(INSTALLED, *command.split())
         self.assertFalse(self.is_protected())
-        self.assertEqual(
-            set(self.originals) - {EXTRA, *names.values()}, set(read_tree(self.extract()))
-        )
+        extracted = read_tree(self.extract(code=1))
+        self.assertEqual(set(self.originals) - {EXTRA, *names.values()}, set(extracted))
         self.call(INSTALLED, "files", "seal", codes=(1,))
 
     def test_each_host_and_backup_gets_its_own_version(self) -> None:
@@ -245,6 +244,26 @@ class ControlPlaneFiles(ServiceTest):
         self.assertFalse(CA_KEY.exists())
         self.extract(output="/")
         self.assertEqual(before, read_tree(Path("/etc/kubernetes/pki")))
+        self.assertRegex(self.output, "crictl stop .*kube-apiserver")
+
+    def test_a_backup_gets_all_files_although_the_manifests_were_moved_aside(self) -> None:
+        self.use_host("cp-1")
+        self.back_up()
+        manifests = Path("/etc/kubernetes/manifests")
+        shutil.move(manifests, "/run/aside")
+        CA_KEY.write_text("renewed")
+        backup = self.back_up()
+        self.assertTrue(self.is_protected())
+        shutil.move("/run/aside", manifests)
+        self.back_up()
+
+        versions = json.loads(self.call(INSTALLED, "files", "list", "-w=json"))
+        self.assertEqual([True, False, True], [each["complete"] for each in versions])
+        expected = {each: describe(each) for each in self.originals if each != EXTRA}
+        self.assertEqual(expected, read_tree(self.extract(backup)))
+        for each in BUCKET.glob(f"files/{versions[0]['id']}.*"):
+            each.unlink()
+        self.extract(backup, code=1)
 
     def test_an_old_backup_is_restored_above_the_revision_of_later_ones(self) -> None:
         self.use_host("cp-1")
@@ -295,6 +314,16 @@ class ControlPlaneFiles(ServiceTest):
             self.write(Path("/run/bin/systemctl"), f"#!/bin/sh\necho ActiveState={state}", 0o755)
             self.extract(output="/", code=code)
             self.assertEqual(code == 0, manifest.exists())
+
+    def test_files_are_replaced_only_while_the_kubelet_is_stopped(self) -> None:
+        self.use_host("cp-1")
+        self.back_up()
+        KEYS.write_text("newer")
+        for state, code, keys in (("active", 1, "newer"), ("inactive", 0, self.marker)):
+            self.write(Path("/run/bin/systemctl"), f"#!/bin/sh\necho ActiveState={state}", 0o755)
+            self.extract("--replace", output="/", code=code)
+            self.assertEqual(keys, KEYS.read_text())
+        self.assertEqual(["newer"], [each.read_text() for each in KEYS.parent.glob(".*")])
 
     def test_the_privileged_step_is_isolated(self) -> None:
         self.use_host("cp-1")

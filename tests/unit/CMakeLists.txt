@@ -281,7 +281,8 @@ warden_test(manual_test
   DEPENDS warden_manual)
 
 warden_test(host_files_test
-  SOURCES host_files/extract_test.cc host_files/protection_test.cc host_files/retention_test.cc
+  SOURCES host_files/discover_test.cc host_files/extract_test.cc host_files/protection_test.cc
+          host_files/retention_test.cc
   DEPENDS warden_host_files)
 
 warden_test(doctor_test

@@ -31,19 +31,24 @@ Status SealFilesOnce(Console& console, const FilesSealFlags& flags, const std::s
   const SealMode mode = flags.dry_run.given() ? SealMode::kPreview : SealMode::kOnce;
   std::vector<std::string> paths;
   std::vector<std::string> omitted;
+  std::vector<std::string> skipped;
   for (const config::ClusterConfig& cluster : clusters) {
     WARDEN_ASSIGN_OR_RETURN(const auto sealed, host_files::Seal(cluster, mode, env));
     const std::vector<std::string> own = ListEntryPaths(sealed.entries, "/");
     paths.insert(paths.end(), own.begin(), own.end());
-    omitted.insert(omitted.end(), sealed.version.omitted.begin(), sealed.version.omitted.end());
+    for (const std::string& problem : sealed.version.ListProblems()) omitted.push_back(problem);
+    skipped.insert(skipped.end(), sealed.version.skipped.begin(), sealed.version.skipped.end());
+  }
+  if (flags.format.format() != Format::kJson) {
+    for (const std::string& reason : skipped) Note(console, "not saved: " + reason);
   }
   if (flags.format.format() != Format::kJson) console.out << Join(paths, "\n") << "\n";
   const std::string count = Count(paths.size(), "file");
   flags.dry_run.Report(console, flags.format.format(), "encrypted " + count, "encrypt " + count,
-                       {{"files", paths}, {"omitted", omitted}});
+                       {{"files", paths}, {"omitted", omitted}, {"skipped", skipped}});
   if (omitted.empty()) return {};
   return {Code::kFailedPrecondition, "some files were omitted: " + Join(omitted, "; "),
-          "make them readable, or correct backup.files.paths"};
+          Remedy("restore them, or correct their paths; see ", {"help", {"control-plane-files"}})};
 }
 
 Status SealFiles(Console& console, const FilesSealFlags& flags) {

@@ -43,6 +43,7 @@ struct FilesExtractFlags {
   host_files::VersionQuery query;
   std::string time;
   std::string output;
+  bool replaces = false;
 };
 
 // `use` has only the rights of the backup directory's owner.
@@ -69,6 +70,8 @@ Status WithFileRepository(Console& console, const FileVersionFlags& flags,
 Json FileVersionToJson(const offsite::FileVersion& version) {
   Json json = WriteRecord(version);
   json.erase("stamps");
+  json["omitted"] = version.ListProblems();
+  json["complete"] = version.IsComplete();
   return json;
 }
 
@@ -84,7 +87,7 @@ Status ListFileVersions(Console& console, const FileVersionFlags& flags) {
       for (const offsite::FileVersion& version : repository.stored().OfHost(host)) {
         rows.push_back({ShortVersionId(version), host, FormatTime(version.since),
                         std::to_string(version.file_count), FormatBytes(version.size_bytes),
-                        version.omitted.empty() ? "yes" : "no"});
+                        version.IsComplete() ? "yes" : "no"});
         json.push_back(FileVersionToJson(version));
       }
     }
@@ -93,6 +96,36 @@ Status ListFileVersions(Console& console, const FileVersionFlags& flags) {
           rows, json);
     return Status();
   });
+}
+
+void ReportExtraction(Console& console, const FilesExtractFlags& flags,
+                      const offsite::FileVersion& version, const Files::Path& root,
+                      const host_files::Extracted& extracted) {
+  const std::vector<std::string> paths = ListEntryPaths(extracted.written, root);
+  const Format format = flags.source.format.format();
+  if (format != Format::kJson) {
+    if (!paths.empty()) console.out << Join(paths, "\n") << "\n";
+    for (const std::string& reason : version.skipped) Note(console, "not saved: " + reason);
+    for (const std::string& path : extracted.kept) {
+      Note(console, fmt::format("{} an old file as {}",
+                                flags.dry_run.given() ? "would keep" : "kept", path));
+    }
+  }
+  std::string what =
+      fmt::format("{} of {} from version {}, in effect since {}", Count(paths.size(), "file"),
+                  version.host, ShortVersionId(version), Absolute(version.since));
+  if (paths.size() < version.file_count) what += "; the rest already exist";
+  std::vector<std::string> steps;
+  steps.reserve(extracted.next_steps.size());
+  for (const Remedy& step : extracted.next_steps) steps.push_back(step.Format());
+  flags.dry_run.Report(console, format, "extracted " + what, "extract " + what,
+                       {{"version", FileVersionToJson(version)},
+                        {"files", paths},
+                        {"kept", extracted.kept},
+                        {"next_steps", steps}});
+  if (format == Format::kJson) return;
+  console.out.flush();
+  for (const std::string& step : steps) Note(console, "next: " + step);
 }
 
 Status ExtractFileVersion(Console& console, const FilesExtractFlags& flags) {
@@ -108,31 +141,28 @@ Status ExtractFileVersion(Console& console, const FilesExtractFlags& flags) {
     return {Code::kInvalidArgument, "a backup ID excludes --at-time", "remove one of them"};
 
   host_files::ChosenVersion chosen;
-  std::vector<TreeEntry> entries;
+  host_files::VersionContents contents;
   const auto read = [&](const host_files::Repository& repository) -> Status {
     WARDEN_ASSIGN_OR_RETURN(chosen, repository.Choose(query));
-    WARDEN_ASSIGN_OR_RETURN(entries, repository.Decrypt(chosen.version, flags.identity.file()));
+    WARDEN_ASSIGN_OR_RETURN(contents, repository.Read(chosen.version, flags.identity.file()));
     return {};
   };
   WARDEN_RETURN_IF_ERROR(WithFileRepository(console, flags.source, read));
-  const offsite::FileVersion& version = chosen.version;
   for (const std::string& warning : chosen.warnings) Note(console, "warning: " + warning);
-  for (const std::string& reason : version.omitted)
-    Note(console, "warning: this version is incomplete: " + reason);
+  for (const std::string& note : contents.notes) Note(console, note);
 
   const Files::Path root = std::filesystem::absolute(flags.output);
-  WARDEN_ASSIGN_OR_RETURN(const auto written,
-                          host_files::Extract(entries, root, flags.dry_run.given()));
-  const std::vector<std::string> paths = ListEntryPaths(written, root);
-  const Format format = flags.source.format.format();
-  if (format != Format::kJson && !paths.empty()) console.out << Join(paths, "\n") << "\n";
-  std::string what =
-      fmt::format("{} of {} from version {}, in effect since {}", Count(paths.size(), "file"),
-                  version.host, ShortVersionId(version), Absolute(version.since));
-  if (paths.size() < version.file_count) what += "; the rest already exist";
-  flags.dry_run.Report(console, format, "extracted " + what, "extract " + what,
-                       {{"version", FileVersionToJson(version)}, {"files", paths}});
-  return {};
+  const host_files::ExtractOptions options{
+      .is_preview = flags.dry_run.given(), .replaces = flags.replaces, .now = SystemClock().Now()};
+  WARDEN_ASSIGN_OR_RETURN(const auto extracted,
+                          host_files::Extract(contents.entries, root, options));
+  ReportExtraction(console, flags, chosen.version, root, extracted);
+  if (contents.problems.empty()) return {};
+  return {
+      Code::kFailedPrecondition, "this version is incomplete: " + Join(contents.problems, "; "),
+      Remedy("the other files are usable. Provide the missing ones before you start the control "
+             "plane; an earlier version from ",
+             {"files list"}, " may have them")};
 }
 
 }  // namespace
@@ -158,13 +188,16 @@ Run DeclareFilesExtract(CLI::App& app) {
   app.add_option("--id", flags->query.id, "Extract this version from `files list`")
       ->type_name("ID")
       ->excludes("backup", "--at-time", "--host");
+  app.add_flag("--replace", flags->replaces,
+               "Replace files that differ, and keep the old ones under hidden names");
   flags->source.Declare(app);
   flags->identity.Declare(app);
   flags->dry_run.Declare(app, "Decrypt and list the files");
   flags->source.format.Declare(app, kTextFormats);
   app.footer(
-      "Files keep their paths and modes, and their owners if you are root. Nothing is written if\n"
-      "a file already exists with different contents.");
+      "Files keep their paths and modes, and their owners if you are root. Without --replace,\n"
+      "nothing is written if a file already exists with different contents. An incomplete version\n"
+      "is extracted, but the exit code is 1.");
   return
       [flags](Console& console) { return ExitCode(console, ExtractFileVersion(console, *flags)); };
 }

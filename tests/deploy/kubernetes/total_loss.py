@@ -101,7 +101,7 @@ class Scenario:
                 log = self.state / "etcd-warden.log"
                 self.node.spawn(log, "etcd-warden", "files", "seal", "--watch")
                 self.node.spawn(log, "etcd-warden", "serve")
-            elif command not in ("systemctl stop kubelet", "systemctl enable etcd-warden"):
+            elif not command.startswith("systemctl "):
                 output += f"$ {command}\n" + self.node.shell(f"cd {HOME}; {command} 2>&1", LIMIT)
         print(output, flush=True)
         return output

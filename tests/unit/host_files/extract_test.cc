@@ -45,7 +45,7 @@ TEST(Extract, WritesNothingIfAnEntryCouldLeaveTheDirectory) {
            {{.path = "a", .kind = kSymlink, .content = "b"}, {.path = "a/escaped"}},
            {{.path = "a", .kind = kSymlink, .content = "b"}, {.path = "a"}}}) {
     entries.insert(entries.begin(), TreeEntry{.path = "harmless"});
-    EXPECT_EQ(Extract(entries, dir / "out", false).status().code(), Code::kDataLoss);
+    EXPECT_EQ(Extract(entries, dir / "out", {}).status().code(), Code::kDataLoss);
     EXPECT_TRUE(fs::is_empty(dir.path()));
   }
 }
@@ -60,7 +60,7 @@ TEST(Extract, NeitherFollowsLinksNorOverwrites) {
        std::vector<Entries>{{{.path = "etc", .kind = kFolder}, {.path = "etc/key"}},
                             {{.path = "dangling"}},
                             {{.path = "key", .content = "new"}}}) {
-    EXPECT_EQ(Extract(entries, root.path(), false).status().code(), Code::kAlreadyExists);
+    EXPECT_EQ(Extract(entries, root.path(), {}).status().code(), Code::kAlreadyExists);
     // The same if the obstacle appears after the check.
     EXPECT_FALSE(CreateEntries(root.path(), {entries.back()}).ok());
   }
@@ -68,12 +68,36 @@ TEST(Extract, NeitherFollowsLinksNorOverwrites) {
   EXPECT_EQ(*PosixFiles().ReadAll(root / "key", 10), "old");
 }
 
+TEST(Extract, ListsAllDifferencesAndReplacesThemWithoutLosingAny) {
+  const testing::TempDir root;
+  const testing::TempDir outside;
+  root.Write("first", "old");
+  fs::create_symlink(outside.Write("target", "old"), root / "second");
+  const Entries entries = {
+      {.path = "first", .content = "new"}, {.path = "second", .content = "new"}, {.path = "third"}};
+  const std::string refusal = Extract(entries, root.path(), {}).status().cause();
+  for (const char* name : {"first", "second"}) EXPECT_NE(refusal.find(name), std::string::npos);
+  ASSERT_TRUE(Extract(entries, root.path(), {.is_preview = true, .replaces = true}).ok());
+  EXPECT_FALSE(fs::exists(root / "third"));
+
+  const Extracted extracted = *Extract(entries, root.path(), {.replaces = true});
+  EXPECT_TRUE(Extract(entries, root.path(), {})->written.empty());
+  ASSERT_EQ(extracted.kept.size(), 2U);
+  for (const fs::path kept : extracted.kept) {
+    EXPECT_EQ(*PosixFiles().ReadAll(kept, 10), "old");
+    EXPECT_TRUE(kept.filename().string().starts_with('.'));  // or the kubelet would read it
+  }
+  // A name that is taken must not be reused.
+  EXPECT_FALSE(Extract({{.path = "first"}}, root.path(), {.replaces = true}).ok());
+  EXPECT_EQ(*PosixFiles().ReadAll(extracted.kept.front(), 10), "old");
+}
+
 TEST(Extract, DropsSetuidAndCanBeRepeated) {
   const testing::TempDir root;
   const Entries entries = {{.path = "tool", .mode = 06755, .content = "x"}};
-  EXPECT_EQ(Extract(entries, root.path(), false)->size(), 1U);
+  EXPECT_EQ(Extract(entries, root.path(), {})->written.size(), 1U);
   EXPECT_EQ(InspectPath(root / "tool")->entry.mode, 0755U);
-  EXPECT_TRUE(Extract(entries, root.path(), false)->empty());
+  EXPECT_TRUE(Extract(entries, root.path(), {})->written.empty());
 }
 
 TEST(Collect, KeepsTheKeysDespiteBadPaths) {
@@ -88,6 +112,58 @@ TEST(Collect, KeepsTheKeysDespiteBadPaths) {
   EXPECT_EQ(collected.version.file_count, 1U);
   EXPECT_EQ(std::ranges::count(collected.entries, "secret", &TreeEntry::content), 1);
   EXPECT_GE(collected.version.omitted.size(), 3U);
+}
+
+TEST(Collect, KeepsADirectoryLinkWhicheverPathComesFirst) {
+  const testing::TempDir dir;
+  fs::create_directory(dir / "ssl");
+  fs::create_symlink(dir / "ssl", dir / "pki");
+  dir.Write("ssl/ca.crt", "certificate");
+  dir.Write("ssl/ca.key", "key");
+  std::vector<fs::path> paths = {dir / "pki", dir / "pki/ca.crt", dir / "ssl/ca.crt"};
+  PosixFiles files;
+  do {
+    const testing::TempDir out;
+    const Collected collected = Collect(files, {.paths = paths});
+    ASSERT_EQ(Extract(collected.entries, out.path(), {}).status().message(), "");
+    const fs::path copy = out.path() / dir.path().relative_path();
+    EXPECT_EQ(fs::read_symlink(copy / "pki"), "ssl");
+    EXPECT_EQ(*files.ReadAll(copy / "pki/ca.key", 10), "key");
+  } while (std::ranges::next_permutation(paths).found);
+
+  // A deletion must not look like a change, or `kubeadm reset` would displace the good version.
+  const Collected before = Collect(files, {.paths = {dir / "pki"}});
+  fs::remove(dir / "ssl/ca.key");
+  const Collected after = Collect(files, {.paths = {dir / "pki"}});
+  EXPECT_TRUE(std::ranges::includes(before.version.stamps, after.version.stamps));
+}
+
+TEST(Collect, OnlyANeededFileMakesAVersionIncomplete) {
+  const testing::TempDir dir;
+  dir.Write("haproxy.cfg", "saved");
+  for (const char* name : {"audit.log", "audit.log.1.gz", "tmp"}) dir.Write(name, "skipped");
+  fs::create_symlink("/nowhere", dir / "broken");
+  fs::resize_file(dir.Write("snapshot.db", ""), 9 << 20);
+  PosixFiles files;
+  const std::vector<std::string> excluded = {dir / "tmp/"};
+  const Collected extra = Collect(files, {.extras = {dir.path()}, .excluded = excluded});
+  EXPECT_EQ(extra.version.file_count, 1U);
+  EXPECT_EQ(extra.version.skipped.size(), 5U);
+  EXPECT_TRUE(extra.version.IsComplete());
+  const Collected mounted = Collect(files, {.mounted = {dir.path()}, .excluded = excluded});
+  EXPECT_EQ(mounted.version.file_count, 1U);
+  EXPECT_EQ(mounted.version.omitted.size(), 1U);
+}
+
+TEST(Collect, DoesNotTakeTheImagesFileForTheNodes) {
+  const testing::TempDir node;
+  const testing::TempDir image;
+  fs::create_symlink(image.Write("target", "wrong"), node / "link");
+  PosixFiles files;
+  const Collected collected = Collect(
+      files, {.paths = {node.path(), image.Write("file", "wrong")}, .visible = {node.path()}});
+  EXPECT_EQ(collected.version.file_count, 0U);
+  EXPECT_EQ(collected.version.omitted.size(), 2U);
 }
 
 }  // namespace
