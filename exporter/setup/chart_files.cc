@@ -1,5 +1,6 @@
 #include "exporter/setup/chart_files.h"
 
+#include <absl/strings/str_replace.h>
 #include <crypt.h>
 #include <fmt/core.h>
 
@@ -14,6 +15,7 @@
 #include "exporter/kubernetes/yaml.h"
 #include "exporter/machine/backup_disk.h"
 #include "exporter/setup/copies_plan.h"
+#include "exporter/setup/earlier_chart.h"
 #include "exporter/setup/key_file.h"
 
 namespace warden::setup {
@@ -79,7 +81,7 @@ Status CheckChartName(const char* flag, const std::string& name, const char* pun
           "use up to 63 lowercase letters and digits, with hyphens between them"};
 }
 
-Status CheckChartOptions(Files& files, const ChartOptions& options) {
+Status CheckChartOptions(const ChartOptions& options) {
   WARDEN_RETURN_IF_ERROR(CheckChartName("--cluster", options.cluster, "-_."));
   WARDEN_RETURN_IF_ERROR(CheckChartName("--namespace", options.kubernetes_namespace, "-"));
   WARDEN_RETURN_IF_ERROR(CheckChartName("--prometheus-release", options.prometheus_release, "-."));
@@ -89,18 +91,30 @@ Status CheckChartOptions(Files& files, const ChartOptions& options) {
   }
   if (options.directory.empty())
     return {Code::kInvalidArgument, "the directory name is empty", "specify a new directory"};
-  WARDEN_ASSIGN_OR_RETURN(const auto entries, IfPresent(files.ListNames(options.directory)));
-  if (!entries || entries->empty()) return {};
-  return {Code::kInvalidArgument, options.directory + " is not empty",
-          "choose a new directory, so that no key is overwritten"};
+  if (!options.file_paths.empty() && !options.saves_files)
+    return {Code::kInvalidArgument, "--files-path has no effect", "add --control-plane-files"};
+  for (const std::string& path : options.file_paths) {
+    if (!path.starts_with('/') || path.find(':') != std::string::npos)
+      return {Code::kInvalidArgument, "--files-path is not valid",
+              "use an absolute path on the nodes"};
+  }
+  if (options.etcd_image.empty() || !HasOnly(options.etcd_image, "./:@_-"))
+    return {Code::kInvalidArgument, "--etcd-image is not valid", "use an image, auto or none"};
+  return {};
 }
 
-Result<InitOptions> ResolveChartDestination(Files& files, const ChartOptions& options) {
+Result<InitOptions> ResolveChartDestination(Files& files, const ChartOptions& options,
+                                            const std::optional<EarlierChart>& earlier) {
   InitOptions init{.cluster = {},
                    .destination = options.destination,
                    .rclone_config = options.rclone_config,
                    .encrypts = true};
   init.cluster.name = options.cluster;
+  if (earlier) {
+    init.key_file = Files::Path(options.directory) / kKeyFileName;
+    WARDEN_ASSIGN_OR_RETURN(const std::string recipient, RecipientOf(earlier->backups_key));
+    init.age_recipients = {recipient};
+  }
   WARDEN_RETURN_IF_ERROR(ResolveDestination(files, options.storage, init));
 
   // The workstation's proxy is rarely the one that the nodes use.
@@ -126,8 +140,14 @@ Result<std::string> HashScraperPassword(const std::string& password) {
   return Status(Code::kUnknown, "libcrypt cannot compute a bcrypt hash", "use a release binary");
 }
 
-Result<std::string> FormatChartSecrets(const std::string& name_space, const StorageAccess& access,
-                                       const std::string& key_file) {
+bool HasCredentials(const std::string& rclone_config) {
+  return rclone_config.find("env_auth = true") == std::string::npos;
+}
+
+// The data of each Secret, by its name without the prefix. The cluster may already have the
+// `earlier` ones, so their passwords are kept.
+Result<ParsedJson> MakeChartSecrets(const StorageAccess& access, const std::string& key_file,
+                                    const ParsedJson& earlier) {
   WARDEN_ASSIGN_OR_RETURN(const std::string token, MakeRandomKey());
   WARDEN_ASSIGN_OR_RETURN(const std::string password, MakeRandomKey());
   WARDEN_ASSIGN_OR_RETURN(const std::string hash, HashScraperPassword(password));
@@ -138,7 +158,13 @@ Result<std::string> FormatChartSecrets(const std::string& name_space, const Stor
   secrets["token"]["token"] = token;
   secrets["web"]["web.yaml"] = fmt::format("basic_auth_users:\n  prometheus: '{}'\n", hash);
   secrets["scraper"] = {{"username", "prometheus"}, {"password", password}};
+  for (const auto& secret : earlier.items()) {
+    if (secret.key() != "key" && secret.key() != "storage") secrets[secret.key()] = secret.value();
+  }
+  return secrets;
+}
 
+std::string FormatChartSecrets(const std::string& name_space, const ParsedJson& secrets) {
   ParsedJson space = {{"apiVersion", "v1"}, {"kind", "Namespace"}};
   space["metadata"]["name"] = name_space;
   space["metadata"]["labels"]["pod-security.kubernetes.io/enforce"] = "privileged";
@@ -147,7 +173,7 @@ Result<std::string> FormatChartSecrets(const std::string& name_space, const Stor
   text += kubernetes::FormatYaml(space);
   for (const auto& secret : secrets.items()) {
     ParsedJson object = {{"apiVersion", "v1"}, {"kind", "Secret"}, {"stringData", secret.value()}};
-    object["metadata"] = {{"name", "etcd-warden-" + secret.key()}, {"namespace", name_space}};
+    object["metadata"] = {{"name", kChartSecretPrefix + secret.key()}, {"namespace", name_space}};
     text += "---\n" + kubernetes::FormatYaml(object);
   }
   return text;
@@ -190,6 +216,8 @@ std::string FormatChartValues(Files& files, const ChartOptions& options, BackupC
   ParsedJson choices;
   choices["controlPlaneFiles"]["enabled"] = options.saves_files;
   choices["controlPlaneFiles"]["ageRecipients"].push_back(files_recipient);
+  if (!options.file_paths.empty()) choices["controlPlaneFiles"]["paths"] = options.file_paths;
+  if (options.etcd_image != "none") choices["etcd"]["image"] = options.etcd_image;
   if (!options.image.empty()) choices["image"] = SplitChartImage(options.image);
   choices["backups"] = {{"destination", backups.remote}, {"ageRecipients", backups.age_recipients}};
   choices["backups"]["keySecret"]["name"] = "etcd-warden-key";
@@ -209,31 +237,69 @@ std::string FormatChartValues(Files& files, const ChartOptions& options, BackupC
   return text;
 }
 
+// Forgetting to export the credentials again must not remove them from the Secret.
+Status CheckKeepsCredentials(const StorageAccess& access, const ParsedJson& earlier) {
+  const auto storage = earlier.find("storage");
+  if (storage == earlier.end() || HasCredentials(access.rclone_config)) return {};
+  const std::optional<std::string> config = FindString(*storage, kRcloneConfigName);
+  if (!config || !HasCredentials(*config)) return {};
+  return {
+      Code::kInvalidArgument,
+      fmt::format("{} has storage credentials, but none were found now", kChartSecretsName),
+      fmt::format("export them again. To switch to a cloud role, move {} away", kChartSecretsName)};
+}
+
+// The key file without its last key, for the Secret.
+std::string ChooseSharedKeys(const Installation& plan, const std::optional<EarlierChart>& earlier) {
+  // PlanCopies formats a new file unless the earlier one has the same destination.
+  if (plan.key_file.empty()) return earlier->shared_keys;
+  const std::string& text = std::ranges::find(plan.files, plan.key_file, &NewFile::path)->content;
+  return earlier ? absl::StrReplaceAll(text, {{earlier->files_key + "\n", ""}}) : text;
+}
+
+Status CompareChartFiles(Files& files, std::vector<NewFile>& planned) {
+  for (NewFile& file : planned) {
+    WARDEN_ASSIGN_OR_RETURN(const auto text, IfPresent(files.ReadAll(file.path, kChartBytesMax)));
+    file.exists = text.has_value();
+    file.differs = text && *text != file.content && file.kind != NewFile::Kind::kKept;
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<ChartFiles> PlanChartFiles(Files& files, const ChartOptions& options) {
-  WARDEN_RETURN_IF_ERROR(CheckChartOptions(files, options));
-  WARDEN_ASSIGN_OR_RETURN(const InitOptions init, ResolveChartDestination(files, options));
+  WARDEN_RETURN_IF_ERROR(CheckChartOptions(options));
   const Files::Path directory = options.directory;
+  WARDEN_ASSIGN_OR_RETURN(const auto earlier, ReadEarlierChart(files, directory));
+  const ParsedJson old_secrets = earlier ? earlier->secrets : ParsedJson::object();
+  WARDEN_ASSIGN_OR_RETURN(const InitOptions init, ResolveChartDestination(files, options, earlier));
+  WARDEN_RETURN_IF_ERROR(CheckKeepsCredentials(init.access, old_secrets));
   Installation plan{.config_file = directory / kChartValuesName};
   WARDEN_ASSIGN_OR_RETURN(const BackupChoices backups, PlanCopies(files, init, plan));
-  std::string keys = std::ranges::find(plan.files, plan.key_file, &NewFile::path)->content;
-  WARDEN_ASSIGN_OR_RETURN(const std::string secrets,
-                          FormatChartSecrets(options.kubernetes_namespace, init.access, keys));
+  const std::string shared_keys = ChooseSharedKeys(plan, earlier);
+  WARDEN_ASSIGN_OR_RETURN(const ParsedJson secrets,
+                          MakeChartSecrets(init.access, shared_keys, old_secrets));
 
   // The daemon decrypts backups for restore tests, but must not be able to read the cluster's CA
   // key. This second key is therefore not in the Secret.
-  WARDEN_ASSIGN_OR_RETURN(const std::string files_key, MakeAgeIdentity());
+  WARDEN_ASSIGN_OR_RETURN(const std::string files_key,
+                          earlier ? Result<std::string>(earlier->files_key) : MakeAgeIdentity());
   WARDEN_ASSIGN_OR_RETURN(const std::string files_recipient, RecipientOf(files_key));
-  keys += "# The next key decrypts the control plane files. Never put it in a Secret.\n";
-  keys += files_key + "\n";
-  const std::string values = FormatChartValues(files, options, backups, files_recipient);
-  return ChartFiles{
-      .files = {{directory / ".gitignore", Join({kKeyFileName, kChartSecretsName, ""}, "\n")},
-                {directory / kKeyFileName, keys},
-                {directory / kChartSecretsName, secrets},
-                {directory / kChartValuesName, values}},
-      .has_credentials = init.access.rclone_config.find("env_auth = true") == std::string::npos};
+  const std::string keys = shared_keys + kFilesKeyComment + files_key + "\n";
+  const std::string ignored = Join({kKeyFileName, kChartSecretsName, ""}, "\n");
+  ChartFiles result{
+      .files = {{directory / ".gitignore", ignored, NewFile::Kind::kKept},
+                {directory / kKeyFileName, keys,
+                 plan.key_file.empty() ? NewFile::Kind::kKept : NewFile::Kind::kPrivate},
+                {directory / kChartSecretsName,
+                 FormatChartSecrets(options.kubernetes_namespace, secrets)},
+                {directory / kChartValuesName,
+                 FormatChartValues(files, options, backups, files_recipient)}},
+      .has_credentials = HasCredentials(init.access.rclone_config),
+      .reuses_keys = earlier.has_value()};
+  WARDEN_RETURN_IF_ERROR(CompareChartFiles(files, result.files));
+  return result;
 }
 
 }  // namespace warden::setup

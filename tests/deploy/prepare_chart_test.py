@@ -6,15 +6,19 @@ import re
 import shutil
 import subprocess
 import tempfile
+import threading
 import unittest
+from http.server import ThreadingHTTPServer
 from pathlib import Path
 
+from application_test import ApiServer
 from config_test import config_text
 from support import (
     BINARY,
     CHART,
     KUBERNETES,
     NAMESPACE,
+    VERSIONS,
     Object,
     conform,
     load,
@@ -46,6 +50,41 @@ def backup_of(objects: list[Object]) -> Object:
     return load(config_text(objects))["clusters"][0]["backup"]
 
 
+def read_files(directory: Path) -> dict[str, str]:
+    return {each.name: each.read_text() for each in directory.iterdir() if each.is_file()}
+
+
+def install(values: Path, etcd_image: str, *flags: str) -> subprocess.CompletedProcess[str]:
+    """Renders the chart for a kubeadm cluster that has no CRDs."""
+    resources = [
+        {"name": "namespaces", "kind": "Namespace", "namespaced": False},
+        {"name": "pods", "kind": "Pod", "namespaced": True},
+    ]
+    pod = {
+        "metadata": {"labels": {"component": "etcd"}},
+        "spec": {"containers": [{"name": "etcd", "image": etcd_image}]},
+    }
+    pages = {
+        "/api/v1": {"kind": "APIResourceList", "groupVersion": "v1", "resources": resources},
+        "/api/v1/namespaces/kube-system": {"apiVersion": "v1", "kind": "Namespace"},
+        "/api/v1/namespaces/kube-system/pods": {
+            "apiVersion": "v1",
+            "kind": "PodList",
+            "items": [{"metadata": {"name": "other"}}, pod],
+        },
+    }
+    handler = type("Handler", (ApiServer,), {"pages": pages})
+    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        done = run(
+            *(tool("helm"), "template", "warden", CHART, f"--values={values}", *flags),
+            *(f"--kube-version={VERSIONS[-1]}", "--api-versions=v1/Namespace", "--dry-run=server"),
+            f"--kube-apiserver=http://127.0.0.1:{server.server_port}",
+        )
+        server.shutdown()
+    return done
+
+
 class NewInstallation(unittest.TestCase):
     def setUp(self) -> None:
         self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -66,14 +105,15 @@ class NewInstallation(unittest.TestCase):
         for name in self.secrets:
             self.assertTrue(name in text, name)
         [spec] = pod_specs(load_all(text))
-        self.assertEqual({IMAGE}, {each["image"] for each in spec["containers"]})
+        own = [each for each in spec["containers"] if each["name"] != "etcd-for-drills"]
+        self.assertEqual({IMAGE}, {each["image"] for each in own})
 
     def test_the_values_match_the_files_in_the_repository(self) -> None:
         generated = load(self.values.read_text())
         shipped = load((KUBERNETES / "values.yaml").read_text())
         stack = load((KUBERNETES / "kube-prometheus-stack.yaml").read_text())
         stack["monitoring"] |= shipped["monitoring"]
-        own = ("defaultsVersion", "image", "backups", "rclone", "controlPlaneFiles")
+        own = ("defaultsVersion", "image", "etcd", "backups", "rclone", "controlPlaneFiles")
         merged = self.directory / "merged.yaml"
         merged.write_text(json.dumps(shipped | stack | {key: generated[key] for key in own}))
         self.assertEqual(rendered(merged), rendered(self.values))
@@ -124,10 +164,7 @@ class NewInstallation(unittest.TestCase):
         )
 
     def test_bad_input_and_previews_write_nothing(self) -> None:
-        key = (self.files / "recovery.key").read_text()
         bucket = "--destination=s3://bucket/prod"
-        self.assertEqual(2, prepare(self.files, bucket).returncode)
-        self.assertEqual(key, (self.files / "recovery.key").read_text())
         other = self.directory / "other"
         for code, *flags in (
             (0, bucket, "--dry-run"),
@@ -135,11 +172,65 @@ class NewInstallation(unittest.TestCase):
             (2, f"--destination=s3://lab:{SECRET}@bucket"),
             (2, bucket, "--cluster=../x"),
             (2, bucket, "--nodes=0"),
+            (2, bucket, "--etcd-image="),
+            (2, bucket, "--files-path=/etc/haproxy"),
+            (2, bucket, "--control-plane-files", "--files-path=haproxy"),
             (2, bucket, f"--storage=proxy_url=http://a:{SECRET}@127.0.0.1:1"),
         ):
             done = prepare(other, *flags)
             self.assertEqual((code, False), (done.returncode, other.exists()), flags)
             self.assertNotIn(SECRET, done.stdout + done.stderr)
+
+    def test_another_run_keeps_the_keys_the_passwords_and_any_edits(self) -> None:
+        flags = ("--destination=s3://bucket/prod", "--control-plane-files")
+        first = read_files(self.files)
+        self.assertEqual(0, prepare(self.files, *flags).returncode)
+        self.assertEqual(sorted(first), sorted(each.name for each in self.files.iterdir()))
+        self.assertEqual(first, read_files(self.files))
+
+        prepare(self.files, *flags, "--nodes=1", "--files-path=/etc/haproxy")
+        self.assertEqual(first, read_files(self.files) | read_files(self.files / "previous-1"))
+        self.assertEqual(["values.yaml"], list(read_files(self.files / "previous-1")))
+        self.assertEqual(["/etc/haproxy"], backup_of(rendered(self.values))["files"]["paths"])
+
+        # The key file says where to recover from, so it must follow the destination.
+        prepare(self.files, "--destination=s3://other/prod", "--control-plane-files")
+        now = read_files(self.files)
+        self.assertNotIn("s3://bucket", "".join(now.values()))
+        for name, text in first.items():
+            kept = r"AGE-SECRET-KEY-\w+|age1\w+|[0-9a-f]{64}|\$2y\S+"
+            self.assertEqual(re.findall(kept, text), re.findall(kept, now[name]), name)
+        run("git", "init", self.directory)
+        run("git", "-C", self.directory, "add", ".")
+        added = run("git", "-C", self.directory, "ls-files").stdout
+        self.assertNotRegex(added, "recovery.key|secrets.yaml")
+
+    def test_another_run_refuses_to_lose_a_key_or_the_credentials(self) -> None:
+        bucket = "--destination=s3://bucket/prod"
+        first = read_files(self.files)
+        self.assertEqual(2, run(BINARY, "prepare-chart", self.files, bucket).returncode)
+        prepare(self.directory / "other", bucket)
+        foreign = (self.directory / "other/recovery.key").read_text()
+        key = self.files / "recovery.key"
+        for text in (foreign, first["recovery.key"] + foreign, ""):
+            key.write_text(text)
+            self.assertEqual(2, prepare(self.files, bucket).returncode)
+            self.assertEqual(first | {key.name: text}, read_files(self.files))
+        key.unlink()
+        self.assertEqual(2, prepare(self.files, bucket).returncode)
+        self.assertFalse(key.exists())
+
+    def test_without_the_crds_the_error_has_a_flag_that_works(self) -> None:
+        image = "mirror.example.com/etcd:3.5.21-0"
+        [switches] = re.findall(r"--set (\S+)\. ", install(self.values, image).stderr)
+        done = install(self.values, image, f"--set={switches}")
+        self.assertEqual(0, done.returncode, done.stderr)
+        objects = load_all(done.stdout)
+        self.assertEqual({"v1", "apps/v1", "policy/v1"}, {each["apiVersion"] for each in objects})
+        # Drills get the cluster's own etcd.
+        [spec] = pod_specs(objects)
+        self.assertTrue(spec["shareProcessNamespace"])
+        self.assertEqual({IMAGE, image}, {each["image"] for each in spec["containers"]})
 
     def test_one_node_without_the_operator_in_an_umbrella_chart(self) -> None:
         other = self.directory / "other"
