@@ -76,9 +76,10 @@ void AddMount(Files& files, const machine::StaticPod& pod, const machine::Volume
   if (IsInAnyTree(path, kSystemTrees) ||
       std::ranges::count(kSharedDirectories, path.string()) > 0) {
     selection.Skip(path, "belongs to the operating system");
-  } else if (IsInAnyTree(path, kVolatileTrees) || IsInAnyTree(path, kDataTrees) ||
-             HoldsPodData(files, pod, mount, selection)) {
+  } else if (IsInAnyTree(path, kVolatileTrees) || IsInAnyTree(path, kDataTrees)) {
     selection.Skip(path, "holds logs or runtime data");
+  } else if (HoldsPodData(files, pod, mount, selection)) {
+    selection.Skip(path, "is mounted writable, so only the files that flags refer to are saved");
   } else if (mount.type == "File" || mount.type == "Directory" || selection.MayExist(files, path)) {
     // The kubelet requires these two types to exist, and creates or ignores the others.
     selection.mounted.push_back(path);

@@ -244,7 +244,6 @@ class ControlPlaneFiles(ServiceTest):
         self.assertFalse(CA_KEY.exists())
         self.extract(output="/")
         self.assertEqual(before, read_tree(Path("/etc/kubernetes/pki")))
-        self.assertRegex(self.output, "crictl stop .*kube-apiserver")
 
     def test_a_backup_gets_all_files_although_the_manifests_were_moved_aside(self) -> None:
         self.use_host("cp-1")
@@ -324,6 +323,7 @@ class ControlPlaneFiles(ServiceTest):
             self.extract("--replace", output="/", code=code)
             self.assertEqual(keys, KEYS.read_text())
         self.assertEqual(["newer"], [each.read_text() for each in KEYS.parent.glob(".*")])
+        self.assertRegex(self.output, "crictl stop .*kube-apiserver")
 
     def test_the_privileged_step_is_isolated(self) -> None:
         self.use_host("cp-1")

@@ -39,8 +39,9 @@ Status SealFilesOnce(Console& console, const FilesSealFlags& flags, const std::s
     for (const std::string& problem : sealed.version.ListProblems()) omitted.push_back(problem);
     skipped.insert(skipped.end(), sealed.version.skipped.begin(), sealed.version.skipped.end());
   }
-  if (flags.format.format() != Format::kJson) {
-    for (const std::string& reason : skipped) Note(console, "not saved: " + reason);
+  // Only in a dry run, because cron mails what a job writes to stderr.
+  if (flags.dry_run.given() && flags.format.format() != Format::kJson) {
+    for (const std::string& reason : skipped) Note(console, "skipped: " + reason);
   }
   if (flags.format.format() != Format::kJson) console.out << Join(paths, "\n") << "\n";
   const std::string count = Count(paths.size(), "file");

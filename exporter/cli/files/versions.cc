@@ -105,7 +105,7 @@ void ReportExtraction(Console& console, const FilesExtractFlags& flags,
   const Format format = flags.source.format.format();
   if (format != Format::kJson) {
     if (!paths.empty()) console.out << Join(paths, "\n") << "\n";
-    for (const std::string& reason : version.skipped) Note(console, "not saved: " + reason);
+    for (const std::string& reason : version.skipped) Note(console, "skipped: " + reason);
     for (const std::string& path : extracted.kept) {
       Note(console, fmt::format("{} an old file as {}",
                                 flags.dry_run.given() ? "would keep" : "kept", path));

@@ -148,7 +148,8 @@ etcd-warden drill --destination s3://bucket/cron --key-file cron/recovery.key"""
         wait_until(lambda: len(hosts()) == 3, LIMIT, "each node's files are uploaded", [], 10)
         self.shell(
             f"""/opt/etcd-warden/etcd-warden files extract {source} --output files
-cmp {{files,}}/etc/kubernetes/pki/ca.key"""
+cmp {{files,}}/etc/kubernetes/pki/ca.key
+cmp {{files,}}/var/lib/kubelet/instance-config.yaml"""
         )
 
     def destroy_etcd(self) -> None:
