@@ -63,6 +63,11 @@ enum class Cause {
   kMemberCount,
   kVersionChange,
   kKine,
+  // This host cannot query the member, which may be healthy.
+  kLookupFailed,
+  kPathBlocked,
+  kClientCertificate,
+  kObserverOverloaded,
   // A check could not be made.
   kUserRefused,
   kNotCovered,

@@ -78,6 +78,16 @@ constexpr auto kCauseTable = std::to_array<CauseEntry>({
      "their disks"},
     {Cause::kElections, 32, "elections are frequent",
      "check disk latency, CPU and network on the member that keeps losing leadership"},
+    {Cause::kLookupFailed, 33, "etcd-warden cannot resolve the host name",
+     "check DNS on etcd-warden's host with `getent hosts NAME`; the name of a container or pod "
+     "resolves only while it runs"},
+    {Cause::kPathBlocked, 34, "etcd is running, but etcd-warden cannot connect to it",
+     "check the firewalls and routes between etcd-warden's host and the client port, and etcd's "
+     "--listen-client-urls"},
+    {Cause::kClientCertificate, 35, "etcd rejects etcd-warden's client certificate",
+     "check the expiry and CA of the certificate in tls.cert_file, and renew it"},
+    {Cause::kObserverOverloaded, 36, "etcd-warden is overloaded",
+     "check the load and swap on etcd-warden's host, and its limits on CPU, memory and open files"},
 });
 
 }  // namespace
