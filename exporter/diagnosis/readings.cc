@@ -63,6 +63,11 @@ bool Growth::Continues(SteadyTime at) const {
 
 void MetricsHistory::Add(const etcd::MetricsReading& reading) {
   if (reading.finished < attempt_.finished) return;
+  // Of two overlapping requests, the later response can have the earlier sample. Its counters would
+  // go backwards, which looks like a restart.
+  const bool overlaps =
+      !kept_.empty() && reading.finished - reading.duration < kept_.back().finished;
+  if (reading.metrics.ok() && overlaps) return;
   attempt_ = reading;
   if (!reading.metrics.ok()) return;
   closed_.reset();

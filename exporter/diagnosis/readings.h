@@ -57,7 +57,8 @@ struct MemoryGrowth {
 // Copyable, and not thread-safe.
 class MetricsHistory {
  public:
-  // Records a successful or failed reading, unless it is older than the last attempt.
+  // Records a successful or failed reading, unless it is older than the last attempt. A sample is
+  // kept only if it was requested after the previous one had arrived.
   void Add(const etcd::MetricsReading& reading);
   // Adds the readings of `other` that are newer than the last successful one here.
   void Append(const MetricsHistory& other);

@@ -236,6 +236,7 @@ void MetricsReading::ListFields(RecordFields& fields) {
   fields("was_connected", was_connected);
   fields("has_handshake_failed", has_handshake_failed);
   fields("clock_offset", clock_offset);
+  fields("duration", duration, Presence::kAdded);
 }
 
 }  // namespace warden::etcd

@@ -114,6 +114,7 @@ struct MetricsReading {
   bool was_connected = false;
   bool has_handshake_failed = false;
   std::optional<Seconds> clock_offset;  // positive if the member's clock is ahead
+  Nanoseconds duration{};               // etcd took the sample at some point during this time
 
   void ListFields(RecordFields& fields);
 };

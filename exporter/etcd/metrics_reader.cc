@@ -67,6 +67,7 @@ std::vector<config::Endpoint> FindMetricsServers(const ClusterOptions& options,
 MetricsPage FetchMetrics(http_client::Client& client, const ClusterOptions& options,
                          const config::Endpoint& endpoint, const Clock& clock,
                          const Deadline& deadline) {
+  const SteadyTime began = clock.Steady();
   MetricsPage page{
       .reading = {.metrics = Status(Code::kFailedPrecondition, "member_metrics.enabled is false")}};
   for (const config::Endpoint& server : FindMetricsServers(options, endpoint)) {
@@ -80,6 +81,7 @@ MetricsPage FetchMetrics(http_client::Client& client, const ClusterOptions& opti
     if (is_last) break;
   }
   page.reading.finished = clock.Steady();
+  page.reading.duration = page.reading.finished - began;
   page.reading.time = clock.Now();
   return page;
 }
