@@ -132,7 +132,7 @@ warden_module(etcd
   SOURCES any_member.cc auth_evidence.cc calls.cc certificate.cc channel.cc cluster.cc connections.cc
           convert.cc discovery.cc edits.cc errors.cc fan_out.cc fan_out_failures.cc handshake.cc hash_kv.cc
           lock.cc lock_calls.cc member_metrics.cc membership.cc memory.cc metrics_reader.cc observe_all.cc
-          maintenance.cc maintenance_store.cc
+          connection.cc maintenance.cc maintenance_store.cc
           polled_call.cc quota.cc reads.cc rights.cc snapshot_stream.cc survey.cc tokens.cc upkeep.cc
           v2_keys.cc view.cc watch.cc watch_call.cc
   LIBRARIES $<TARGET_NAME_IF_EXISTS:absl::log_globals>)

@@ -59,7 +59,7 @@ Addresses AskCLibrary(const std::string& host) {
 SystemResolver::SystemResolver(const Clock& clock) : SystemResolver(clock, AskCLibrary) {}
 
 SystemResolver::SystemResolver(const Clock& clock, LookUp look_up)
-    : clock_(clock), look_up_(std::move(look_up)) {}
+    : clock_(clock), look_up_(look_up ? std::move(look_up) : AskCLibrary) {}
 
 Status SystemResolver::Reap() {
   MutexLock lock(mutex_);
@@ -70,23 +70,44 @@ Status SystemResolver::Reap() {
   return {Code::kResourceExhausted, "too many DNS lookups are pending"};
 }
 
-Addresses SystemResolver::Resolve(const std::string& host, SteadyTime deadline) {
-  WARDEN_RETURN_IF_ERROR(Reap().WithContext("look up " + host));
-  std::packaged_task<Addresses()> lookup([look_up = look_up_, host] { return look_up(host); });
-  std::future<Addresses> answer = lookup.get_future();
+SystemResolver::Pending SystemResolver::Spawn(const std::string& host) const {
+  std::packaged_task<Addresses()> lookup([look_up = look_up_, host] {
+    Addresses found = look_up(host);
+    return found.ok() ? found : Addresses(found.error().WithReason(kHostLookupFailed));
+  });
+  Pending answer = lookup.get_future();
   try {
     // The thread may outlive this resolver, and must not take signals that other threads wait for.
     const NoSignals no_signals;
     std::thread(std::move(lookup)).detach();
   } catch (const std::system_error& error) {
-    return Status(Code::kUnavailable,
-                  "look up " + host + ": cannot start a thread: " + error.code().message(),
-                  "raise the limits for processes and memory");
+    std::promise<Addresses> failure;
+    failure.set_value(
+        Status(Code::kUnavailable,
+               "look up " + host + ": cannot start a thread: " + error.code().message(),
+               "raise the limits for processes and memory", kHostLookupFailed));
+    return failure.get_future();
   }
+  return answer;
+}
+
+SystemResolver::Pending SystemResolver::Start(const std::string& host) {
+  MutexLock lock(mutex_);
+  std::erase_if(started_, [](const auto& each) {
+    return each.second.wait_for(Seconds(0)) == std::future_status::ready;
+  });
+  if (!started_.contains(host)) started_.emplace(host, Spawn(host));
+  return started_.at(host);
+}
+
+Addresses SystemResolver::Resolve(const std::string& host, SteadyTime deadline) {
+  WARDEN_RETURN_IF_ERROR(Reap().WithContext("look up " + host).WithReason(kHostLookupFailed));
+  Pending answer = Spawn(host);
   if (answer.wait_for(deadline - clock_.Steady()) == std::future_status::ready) return answer.get();
   MutexLock lock(mutex_);
   abandoned_.push_back(std::move(answer));
-  return Status(Code::kDeadlineExceeded, "look up " + host + ": the DNS lookup timed out");
+  return Status(Code::kDeadlineExceeded, "look up " + host + ": the DNS lookup timed out", {},
+                kHostLookupFailed);
 }
 
 }  // namespace warden

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <future>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,9 @@
 #include "exporter/base/result.h"
 
 namespace warden {
+
+// Marks every failure of SystemResolver, so that it is not mistaken for a failure of the server.
+inline constexpr ErrorReason kHostLookupFailed{"host_lookup_failed"};
 
 class Resolver {
  public:
@@ -28,19 +32,26 @@ class SystemResolver final : public Resolver {
  public:
   using LookUp = std::function<Result<std::vector<IpAddress>>(const std::string& host)>;
   explicit SystemResolver(const Clock& clock);
-  // For tests: `look_up` replaces the C library, and may block.
+  // For tests: `look_up`, unless it is empty, replaces the C library. It may block.
   SystemResolver(const Clock& clock, LookUp look_up);
   Result<std::vector<IpAddress>> Resolve(const std::string& host, SteadyTime deadline) override;
   static constexpr std::size_t kPendingMax = 32;
 
+  // Starts a lookup without waiting for it, or joins the one that an earlier call has started for
+  // this host. A name that hangs therefore takes only one thread. Dropping the result never blocks.
+  using Pending = std::shared_future<Result<std::vector<IpAddress>>>;
+  Pending Start(const std::string& host) WARDEN_EXCLUDES(mutex_);
+
  private:
+  Pending Spawn(const std::string& host) const;
   // Makes room for one more, or fails.
   Status Reap() WARDEN_EXCLUDES(mutex_);
 
   const Clock& clock_;
   const LookUp look_up_;
   Mutex mutex_;
-  std::vector<std::future<Result<std::vector<IpAddress>>>> abandoned_ WARDEN_GUARDED_BY(mutex_);
+  std::vector<Pending> abandoned_ WARDEN_GUARDED_BY(mutex_);
+  std::map<std::string, Pending> started_ WARDEN_GUARDED_BY(mutex_);  // by host
 };
 
 }  // namespace warden

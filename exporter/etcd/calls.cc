@@ -116,10 +116,10 @@ Status Retries::RenewToken(const Token& refused) {
                          ToStatus(Classify(status, connection_.endpoint)));
 }
 
-void FindOutWhy(Connections& connections, const config::Endpoint& endpoint,
-                const Deadline& deadline, RpcError& error) {
+void FindOutWhy(Connections& connections, const Connection& connection, const Deadline& deadline,
+                RpcError& error) {
   if (error.reason != Reason::kTls) return;
-  Handshake handshake(connections.dialer(), endpoint);
+  Handshake handshake(connections.dialer(), connection.route);
   const std::stop_callback cancel(deadline.stop, [&] { handshake.context().TryCancel(); });
   handshake.Run(deadline.at - connections.clock().Steady());
   Apply(connections.Explain(handshake, error), error);
@@ -128,6 +128,7 @@ void FindOutWhy(Connections& connections, const config::Endpoint& endpoint,
 std::optional<RpcError> CallAs(Connections& connections, TokenCache& tokens, Connection& connection,
                                const Deadline& deadline,
                                const std::function<grpc::Status(grpc::ClientContext&)>& call) {
+  if (auto error = connection.Open(deadline)) return error;
   Retries retries(connections, tokens, connection, deadline);
   while (true) {
     const Token token = connections.TokenFor(connection.endpoint, tokens);
@@ -143,9 +144,8 @@ std::optional<RpcError> CallAs(Connections& connections, TokenCache& tokens, Con
     }
     RpcError error = Classify(status, connection.endpoint);
     connections.memory().SawFailure(error.reason);
-    if (error.reason == Reason::kDns) connection.unresolved = true;
     if (retries.Again(token, error)) continue;
-    FindOutWhy(connections, connection.endpoint, deadline, error);
+    FindOutWhy(connections, connection, deadline, error);
     return error;
   }
 }

@@ -70,8 +70,8 @@ class Retries {
 };
 
 // Adds to the failure of a TLS connection why it did not come about.
-void FindOutWhy(Connections& connections, const config::Endpoint& endpoint,
-                const Deadline& deadline, RpcError& error);
+void FindOutWhy(Connections& connections, const Connection& connection, const Deadline& deadline,
+                RpcError& error);
 
 // Makes a blocking call, and again as Retries says. `call` makes it in the context that it is
 // given.

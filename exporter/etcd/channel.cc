@@ -9,10 +9,12 @@
 #include <grpcpp/support/channel_arguments.h>
 #include <grpcpp/version_info.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
 #include "exporter/base/shared.h"
+#include "exporter/base/text.h"
 
 // Since version 1.65, libgrpc logs through Abseil.
 #define WARDEN_GRPC_LOGS_TO_ABSEIL (GRPC_CPP_VERSION_MAJOR > 1 || GRPC_CPP_VERSION_MINOR >= 65)
@@ -33,10 +35,6 @@ constexpr int kConnectTimeoutMs = 5'000;
 // flight.
 constexpr int kKeepaliveMs = 15'000;
 constexpr int kKeepaliveTimeoutMs = 10'000;
-// A name is looked up again soon after it failed, or after its addresses did; libgrpc's half minute
-// would hide a member that came back elsewhere.
-constexpr int kLookupPauseMs = 1'000;
-constexpr int kLookupTimeoutMs = 5'000;
 // Limit of one answer, or of one piece of a snapshot. The longest normal answer is the list of a
 // million leases. A value is smaller than etcd's limit for requests, which is 1.5 MiB by default.
 constexpr int kAnswerBytesMax = 16 * 1024 * 1024;
@@ -92,9 +90,22 @@ std::shared_ptr<grpc::ChannelCredentials> TlsCredentials(const config::TlsConfig
                                std::make_shared<grpc::experimental::NoOpCertificateVerifier>());
 }
 
+// A target has one address family, so a mixed list has its IPv4 addresses in the mapped form.
+std::string FormatTarget(const Route& route) {
+  if (route.addresses.empty()) return route.endpoint.target;
+  const bool is_ipv4 = std::ranges::all_of(route.addresses, IsIpv4);
+  const std::uint16_t port = config::AddressOf(route.endpoint).value().port;
+  std::vector<std::string> parts;
+  for (const IpAddress& address : route.addresses) {
+    const std::string prefix = !is_ipv4 && IsIpv4(address) ? "::ffff:" : "";
+    parts.push_back(config::Format({prefix + FormatIpAddress(address), port}));
+  }
+  return (is_ipv4 ? "ipv4:" : "ipv6:") + Join(parts, ",");
+}
+
 void PrepareGrpc() {
   static const bool prepared = [] {
-    // libgrpc writes to stderr on its own; every failure reaches us as a status as well.
+  // libgrpc writes to stderr on its own; every failure reaches us as a status as well.
 #if WARDEN_GRPC_LOGS_TO_ABSEIL
     absl::SetMinLogLevel(absl::LogSeverityAtLeast::kFatal);
 #else
@@ -116,20 +127,19 @@ Dialer::Dialer(const config::TlsConfig& tls)
       tls_(TlsCredentials(tls, files_)),
       plain_(grpc::InsecureChannelCredentials()) {}
 
-std::shared_ptr<grpc::Channel> Dialer::Dial(const config::Endpoint& endpoint,
-                                            Traffic traffic) const {
-  return DialWith(endpoint, endpoint.tls ? tls_ : plain_, traffic);
+std::shared_ptr<grpc::Channel> Dialer::Dial(const Route& route, Traffic traffic) const {
+  return DialWith(route, route.endpoint.tls ? tls_ : plain_, traffic);
 }
 
-std::shared_ptr<grpc::Channel> Dialer::DialUnverified(const config::Endpoint& endpoint,
+std::shared_ptr<grpc::Channel> Dialer::DialUnverified(const Route& route,
                                                       VerifierPtr verifier) const {
-  return DialWith(endpoint,
+  return DialWith(route,
                   UnverifiedCredentials(OptionsWith(files_, has_identity_), std::move(verifier)),
                   Traffic::kAnswers);
 }
 
 std::shared_ptr<grpc::Channel> Dialer::DialWith(
-    const config::Endpoint& endpoint, const std::shared_ptr<grpc::ChannelCredentials>& credentials,
+    const Route& route, const std::shared_ptr<grpc::ChannelCredentials>& credentials,
     Traffic traffic) const {
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(traffic == Traffic::kWatch ? kWatchBytesMax : kAnswerBytesMax);
@@ -147,15 +157,18 @@ std::shared_ptr<grpc::Channel> Dialer::DialWith(
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 0);
-  arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, kLookupPauseMs);
-  arguments.SetInt(GRPC_ARG_DNS_ARES_QUERY_TIMEOUT_MS, kLookupTimeoutMs);
+  const config::Endpoint& endpoint = route.endpoint;
   if (endpoint.tls && !server_name_.empty()) {
     arguments.SetSslTargetNameOverride(server_name_);
   } else if (endpoint.target.starts_with("unix:")) {
     // Newer versions of libgrpc would look for the socket's path in the server's certificate.
     arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, "localhost");
+  } else if (!route.addresses.empty()) {
+    // The server's certificate must have the name, not the address.
+    arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY,
+                        config::Format(config::AddressOf(endpoint).value()));
   }
-  return grpc::CreateCustomChannel(endpoint.target, credentials, arguments);
+  return grpc::CreateCustomChannel(FormatTarget(route), credentials, arguments);
 }
 
 }  // namespace warden::etcd

@@ -11,7 +11,9 @@
 #include <grpcpp/security/tls_certificate_verifier.h>
 
 #include <memory>
+#include <vector>
 
+#include "exporter/base/ip_address.h"
 #include "exporter/config/config.h"
 
 namespace warden::etcd {
@@ -23,6 +25,13 @@ enum class Traffic {
   kWatch,    // one message can have all keys that a request has deleted
 };
 
+// Where to connect. gRPC never gets a host name to resolve, because its resolver ignores
+// nsswitch.conf, and waits for DNS even if /etc/hosts has the name.
+struct Route {
+  config::Endpoint endpoint;
+  std::vector<IpAddress> addresses = {};  // of its host name; empty if it has none
+};
+
 // The two ways to dial one cluster. Rotated client certificates and CAs are picked up from their
 // files within seconds, without a restart. Thread-safe.
 class Dialer {
@@ -31,16 +40,15 @@ class Dialer {
 
   // A channel of its own: nothing is shared between two of them, so a full snapshot stream never
   // delays a scrape. Connects at the first call; after a failure tries again within a second.
-  std::shared_ptr<grpc::Channel> Dial(const config::Endpoint& endpoint, Traffic traffic) const;
+  std::shared_ptr<grpc::Channel> Dial(const Route& route, Traffic traffic) const;
   // One with TLS where `verifier` alone decides whether the connection may be used.
   std::shared_ptr<grpc::Channel> DialUnverified(
-      const config::Endpoint& endpoint,
-      std::shared_ptr<grpc::experimental::CertificateVerifier> verifier) const;
+      const Route& route, std::shared_ptr<grpc::experimental::CertificateVerifier> verifier) const;
 
  private:
   std::shared_ptr<grpc::Channel> DialWith(
-      const config::Endpoint& endpoint,
-      const std::shared_ptr<grpc::ChannelCredentials>& credentials, Traffic traffic) const;
+      const Route& route, const std::shared_ptr<grpc::ChannelCredentials>& credentials,
+      Traffic traffic) const;
 
   const std::string server_name_;
   const bool has_identity_;

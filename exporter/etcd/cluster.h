@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "exporter/base/clock.h"
+#include "exporter/base/ip_address.h"
 #include "exporter/base/result.h"
 #include "exporter/base/validity.h"
 #include "exporter/config/config.h"
@@ -123,6 +124,8 @@ struct ClusterOptions {
   std::function<void()> on_token_refresh;  // told of every Authenticate that is sent; may be empty
   config::MemberMetricsConfig member_metrics;
   config::LimitsConfig limits = {};
+  // For tests: replaces the host's resolver for gRPC connections.
+  std::function<Result<std::vector<IpAddress>>(const std::string& host)> look_up = {};
 };
 
 ClusterOptions OptionsOf(const config::ClusterConfig& config);

@@ -10,17 +10,6 @@
 namespace warden::etcd {
 namespace {
 
-// A connection lives on when the certificates expire or are renewed. Only a new handshake shows
-// whether a client can still connect, and which certificate the server has now.
-constexpr Seconds kTlsAgeMax{5 * 60};
-
-// Connections are all opened at startup. With equal lifetimes, one scrape would repeat a whole
-// fleet's handshakes, and on a busy host they would time out together.
-Seconds TlsLifetime(const config::Endpoint& endpoint) {
-  constexpr std::size_t kSpreadSeconds = 60;
-  return kTlsAgeMax - Seconds(std::hash<std::string>()(endpoint.url) % kSpreadSeconds);
-}
-
 std::string_view StateName(grpc_connectivity_state state) {
   switch (state) {
     case GRPC_CHANNEL_IDLE:
@@ -74,32 +63,11 @@ auto Find(const List& connections, const config::Endpoint& endpoint) {
 
 }  // namespace
 
-Connection::Connection(config::Endpoint dialled, std::shared_ptr<grpc::Channel> over,
-                       SteadyTime now, bool found)
-    : endpoint(std::move(dialled)),
-      discovered(found),
-      since(now),
-      channel(std::move(over)),
-      maintenance(etcdserverpb::Maintenance::NewStub(channel)),
-      cluster(etcdserverpb::Cluster::NewStub(channel)),
-      kv(etcdserverpb::KV::NewStub(channel)),
-      auth(etcdserverpb::Auth::NewStub(channel)) {}
-
-void Connection::Remember(const EndpointView& view) {
-  if (const auto identity = IdentityOf(view)) cluster_id = identity->cluster_id;
-  // A voter whose status hangs is still asked the rest, which shows whether it answers at all.
-  const bool hangs = view.status.error && view.status.error->reason == Reason::kTimeout;
-  if (!hangs || !view.has_answered) seen = SeenIn(view.status);
-}
-
-bool Connection::IsOutdated(SteadyTime now) const {
-  return unresolved || (endpoint.tls && now - since >= TlsLifetime(endpoint));
-}
-
 Connections::Connections(const ClusterOptions& options, const Clock& clock)
     : clock_(clock),
       tls_(options.tls),
       dialer_(options.tls),
+      resolver_(clock, options.look_up),
       trust_(options.tls),
       tokens_(options.auth, clock, options.on_token_refresh),
       configured_(options.endpoints) {
@@ -132,9 +100,8 @@ std::shared_ptr<Connection> Connections::FindOrDial(const config::Endpoint& endp
 }
 
 std::shared_ptr<Connection> Connections::Dial(const config::Endpoint& endpoint, Traffic traffic,
-                                              bool found) const {
-  return std::make_shared<Connection>(endpoint, dialer_.Dial(endpoint, traffic), clock_.Steady(),
-                                      found);
+                                              bool found) {
+  return std::make_shared<Connection>(endpoint, traffic, found, dialer_, resolver_, clock_);
 }
 
 bool Connections::TellsUserTo(const config::Endpoint& endpoint) const {
@@ -193,7 +160,7 @@ ChannelStates Connections::CountChannels() const {
     MutexLock lock(mutex_);
     members = members_;
   }
-  for (const auto& member : members) ++states[StateName(member->channel->GetState(false))];
+  for (const auto& member : members) ++states[StateName(member->state())];
   return states;
 }
 

@@ -4,7 +4,6 @@
 
 #include <grpcpp/client_context.h>
 
-#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -16,39 +15,13 @@
 #include "exporter/etcd/certificate.h"
 #include "exporter/etcd/channel.h"
 #include "exporter/etcd/cluster.h"
+#include "exporter/etcd/connection.h"
 #include "exporter/etcd/handshake.h"
 #include "exporter/etcd/memory.h"
 #include "exporter/etcd/tokens.h"
-#include "exporter/proto/etcd.grpc.pb.h"
 
 namespace warden::etcd {
 
-// One endpoint's channel with the stubs over it. Never destroyed by a gRPC thread, which gRPC does
-// not survive.
-struct Connection {
-  Connection(config::Endpoint dialled, std::shared_ptr<grpc::Channel> over, SteadyTime now,
-             bool found = false);
-
-  // Keeps of its answers what the next fan-out wants to know.
-  void Remember(const EndpointView& view);
-  // Whether the connection must be replaced by a new one before the next call.
-  bool IsOutdated(SteadyTime now) const;
-
-  const config::Endpoint endpoint;
-  const bool discovered;
-  const SteadyTime since;
-  const std::shared_ptr<grpc::Channel> channel;
-  const std::unique_ptr<etcdserverpb::Maintenance::Stub> maintenance;
-  const std::unique_ptr<etcdserverpb::Cluster::Stub> cluster;
-  const std::unique_ptr<etcdserverpb::KV::Stub> kv;
-  const std::unique_ptr<etcdserverpb::Auth::Stub> auth;
-  CertificateCache certificate;
-  std::atomic<Seen> seen = Seen::kNoVoter;
-  std::atomic<std::uint64_t> cluster_id = 0;  // as last answered; 0: never
-  // Its name did not resolve. libgrpc's pauses between two look-ups grow to two minutes, and its
-  // way to cut them short cancels the next one: such a connection is replaced before its next use.
-  std::atomic<bool> unresolved = false;
-};
 using ConnectionList = std::vector<std::shared_ptr<Connection>>;
 
 // Shared by a cluster and its fan-outs in flight, with what they all need. Thread-safe.
@@ -63,7 +36,7 @@ class Connections {
   std::shared_ptr<Connection> FindOrDial(const config::Endpoint& endpoint) WARDEN_EXCLUDES(mutex_);
   // A new connection for one caller.
   std::shared_ptr<Connection> Dial(const config::Endpoint& endpoint, Traffic traffic,
-                                   bool found = false) const;
+                                   bool found = false);
 
   // Draws from a view what lies beyond it: tokens that are of no use any more are dropped, and the
   // view is told whether etcd asks for users. `sent` is the token that its calls began with.
@@ -100,6 +73,7 @@ class Connections {
   const Clock& clock_;
   const config::TlsConfig tls_;
   const Dialer dialer_;
+  SystemResolver resolver_;
   Trust trust_;
   TokenCache tokens_;
   std::optional<TokenCache> backup_tokens_;

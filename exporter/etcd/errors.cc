@@ -46,6 +46,8 @@ constexpr Plain kBrokeOff = {Reason::kConnect, "the server closed the connection
 constexpr Plain kBrokeOffWithTls = {
     Reason::kTls, "the server closed the connection",
     "check whether it requires a client certificate, or does not use TLS"};
+constexpr Plain kNoDescriptors = {Reason::kConnect, "etcd-warden has too many open files",
+                                  "raise its limit, such as LimitNOFILE"};
 constexpr Plain kTooLarge = {Reason::kOther, "the response exceeds 16 MiB",
                              "check that the server is etcd"};
 
@@ -61,11 +63,7 @@ struct Transport {
   Plain plain;
 };
 constexpr Transport kTransport[] = {
-    {"Domain name not found",
-     {Reason::kDns, "the host name does not exist",
-      "if it is a container or pod, check that it is running; otherwise check the name and DNS"}},
-    {"DNS resolution failed",
-     {Reason::kDns, "the host name cannot be looked up", "check the DNS settings of this host"}},
+    {"oo many open files", kNoDescriptors},
     {"wrong version number",
      {Reason::kTls, "the server does not use TLS",
       "use http:// for the endpoint, or turn on TLS in etcd"}},
@@ -207,6 +205,17 @@ RpcError Classify(const grpc::Status& status, const config::Endpoint& endpoint) 
   return error;
 }
 
+RpcError ClassifyLookup(const Status& failure) {
+  const bool is_missing = failure.code() == Code::kNotFound;
+  return {.reason = Reason::kDns,
+          .code = Code::kUnavailable,
+          .message = is_missing ? "the host name does not exist" : "the DNS lookup failed",
+          .remedy = is_missing ? "if it is a container or pod, check that it is running; otherwise "
+                                 "check the name and DNS"
+                               : "check the DNS settings of this host",
+          .detail = failure.message()};
+}
+
 RpcError NoAnswerInTime() {
   return {.reason = kNoAnswer.reason,
           .code = Code::kDeadlineExceeded,
@@ -245,6 +254,10 @@ std::string_view RemedyFor(TlsFault fault) {
 
 bool SaysNoRoute(const RpcError& error) {
   return Has(error.detail, "o route to host");
+}
+
+bool SaysNoDescriptors(const RpcError& error) {
+  return error.message.starts_with(kNoDescriptors.cause);
 }
 
 bool BrokeOff(const RpcError& error) {

@@ -17,6 +17,9 @@ namespace warden::etcd {
 // codes, since 3.4 and 3.5 answer some refusals with UNKNOWN and their learners with UNAVAILABLE.
 RpcError Classify(const grpc::Status& status, const config::Endpoint& endpoint);
 
+// For a call that was never sent, because the endpoint's host name did not resolve.
+RpcError ClassifyLookup(const Status& failure);
+
 // For a call that was given up because the time was over.
 RpcError NoAnswerInTime();
 
@@ -28,6 +31,8 @@ std::string_view RemedyFor(TlsFault fault);
 
 // Whether there was no route to the server, by the detail of the error.
 bool SaysNoRoute(const RpcError& error);
+// Whether this process could not create a socket.
+bool SaysNoDescriptors(const RpcError& error);
 // Whether a connection opened and broke off, by the detail of the error.
 bool BrokeOff(const RpcError& error);
 // Whether a connection opened and the server then sent nothing, by the detail of the error.

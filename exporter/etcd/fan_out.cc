@@ -126,10 +126,12 @@ const ClusterView& FanOut::Wait() {
   std::vector<std::shared_ptr<grpc::ClientContext>> finished;
   MutexLock lock(mutex_);
   while (!closed_) {
-    if (pending_ == 0 || connections_->clock().Steady() >= deadline_) {
+    const SteadyTime now = connections_->clock().Steady();
+    stall_.Tick(now);
+    if (pending_ == 0 || now >= deadline_) {
       Close();
     } else {
-      changed_.WaitUntil(mutex_, deadline_);
+      changed_.WaitUntil(mutex_, std::min<SteadyTime>(deadline_, now + StallMeter::kInterval));
     }
   }
   if (pending_ == 0) finished.swap(contexts_);
@@ -208,7 +210,6 @@ void FanOut::Ask(std::size_t index, Request request, Method method, Answered ans
       return Finished();
     }
     NoteFailure(index, error.reason, token);
-    if (error.reason == Reason::kDns) members_[index]->unresolved = true;
     if (error.reason == Reason::kTls) FindOutWhy(index, error);
     // A refusal is the outcome until a second try succeeds: the member lives, whatever becomes of
     // that.
@@ -262,12 +263,9 @@ void FanOut::NoteCertificate(std::size_t index, const grpc::ClientContext& conte
 void FanOut::SendFirst() {
   // The reads leave first, because each waits for a round trip between the members.
   for (std::size_t i = 0; i < members_.size(); ++i) {
-    if (seen_[i] != Seen::kNoVoter) SendReadOnce(i, seen_[i], false);
+    if (members_[i]->is_open() && seen_[i] != Seen::kNoVoter) SendReadOnce(i, seen_[i], false);
   }
-  for (std::size_t i = 0; i < members_.size(); ++i) {
-    SendStatus(i);
-    if (seen_[i] != Seen::kNoVoter) SendMemberList(i);
-  }
+  for (std::size_t i = 0; i < members_.size(); ++i) SendAfterLookup(i);
 }
 
 void FanOut::SendStatus(std::size_t index, int repeats) {
@@ -441,15 +439,20 @@ void FanOut::Close() {
                                        : NoAnswerInTime(),
                         .started = started_,
                         .now = now};
+  stall_.Tick(now);
+  // Without a waiting thread, only a missed deadline shows a stall.
+  const Nanoseconds stall = std::max<Nanoseconds>(stall_.total(), now - deadline_);
   for (std::size_t i = 0; i < members_.size(); ++i) {
-    CloseEndpoint(view_.endpoints[i], closing, seen_[i] != Seen::kNoVoter);
     EndpointView& endpoint = view_.endpoints[i];
+    if (!members_[i]->is_open() && !cancelled_)
+      endpoint.status = Failure<MemberStatus>(members_[i]->LookupError(), started_, now);
+    CloseEndpoint(endpoint, closing, seen_[i] != Seen::kNoVoter);
     if (reading_[i] && !endpoint.read) {
       const SteadyTime sent = seen_[i] == Seen::kNoVoter ? endpoint.status.finished : started_;
       endpoint.read = Failure<ReadProof>(closing.missing, sent, now);
     }
-    endpoint.is_connected =
-        endpoint.has_answered || members_[i]->channel->GetState(false) == GRPC_CHANNEL_READY;
+    endpoint.is_connected = endpoint.has_answered || members_[i]->state() == GRPC_CHANNEL_READY;
+    endpoint.observer_stall = stall;
     if (handshakes_[i]) Apply(*handshakes_[i], endpoint);
   }
   if (!cancelled_) {

@@ -17,6 +17,7 @@
 #include "exporter/etcd/calls.h"
 #include "exporter/etcd/cluster.h"
 #include "exporter/etcd/handshake.h"
+#include "exporter/etcd/stall_meter.h"
 
 namespace warden::etcd {
 
@@ -71,6 +72,7 @@ class FanOut final : public Observation {
 
   // Sends the calls that need no earlier answer.
   void SendFirst();
+  void SendAfterLookup(std::size_t index);
   void SendStatus(std::size_t index, int repeats = 0);
   void SendMemberList(std::size_t index) WARDEN_EXCLUDES(mutex_);  // once
   // `seen` is what the member is, by its status now or in the last observation.
@@ -118,6 +120,7 @@ class FanOut final : public Observation {
   mutable Mutex mutex_;
   CondVar changed_;
   ClusterView view_ WARDEN_GUARDED_BY(mutex_);
+  StallMeter stall_ WARDEN_GUARDED_BY(mutex_);
   bool closed_ WARDEN_GUARDED_BY(mutex_) = false;
   bool cancelled_ WARDEN_GUARDED_BY(mutex_) = false;
   // Calls in flight or put off, and Start until it has sent the first ones.

@@ -1,4 +1,6 @@
-// Handles failed calls: postpones them, repeats them with a new token, or explains the failure.
+// Handles calls that fail or cannot be sent yet: postpones them, repeats them with a new token, or
+// explains the failure.
+#include <algorithm>
 #include <utility>
 
 #include "exporter/etcd/calls.h"
@@ -6,6 +8,22 @@
 #include "exporter/etcd/handshake.h"
 
 namespace warden::etcd {
+
+void FanOut::SendAfterLookup(std::size_t index) {
+  // Enough to fail over to the second name server. A slower lookup continues in the background.
+  constexpr Seconds kLookupPatience{6};
+  Connection& member = *members_[index];
+  if (const std::optional<Nanoseconds> waited = member.PollLookup()) {
+    const Milliseconds pause = std::clamp(std::chrono::ceil<Milliseconds>(*waited / 2),
+                                          Milliseconds(2), Milliseconds(200));
+    if (*waited < kLookupPatience) Later(pause, [this, index] { SendAfterLookup(index); });
+    return;
+  }
+  if (!member.is_open()) return;  // Close() reports the error
+  if (seen_[index] != Seen::kNoVoter) SendReadOnce(index, seen_[index], false);
+  SendStatus(index);
+  if (seen_[index] != Seen::kNoVoter) SendMemberList(index);
+}
 
 void FanOut::NoteFailure(std::size_t index, Reason reason, const Token& sent) {
   MutexLock lock(mutex_);
@@ -17,7 +35,7 @@ void FanOut::NoteFailure(std::size_t index, Reason reason, const Token& sent) {
 
 void FanOut::FindOutWhy(std::size_t index, const RpcError& error) {
   const auto handshake =
-      std::make_shared<Handshake>(connections_->dialer(), members_[index]->endpoint);
+      std::make_shared<Handshake>(connections_->dialer(), members_[index]->route);
   bool cancelled = false;
   {
     MutexLock lock(mutex_);

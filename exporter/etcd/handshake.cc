@@ -116,10 +116,10 @@ class Handshake::Look final : public grpc::experimental::ExternalCertificateVeri
   grpc::experimental::HostNameCertificateVerifier names_;
 };
 
-Handshake::Handshake(const Dialer& dialer, const config::Endpoint& endpoint)
+Handshake::Handshake(const Dialer& dialer, const Route& route)
     : seen_(std::make_shared<Seen>()),
       stub_(etcdserverpb::Maintenance::NewStub(dialer.DialUnverified(
-          endpoint, grpc::experimental::ExternalCertificateVerifier::Create<Look>(seen_)))) {}
+          route, grpc::experimental::ExternalCertificateVerifier::Create<Look>(seen_)))) {}
 
 void Handshake::Start(Nanoseconds patience, std::function<void()> done) {
   Prepare(context_, patience, "");

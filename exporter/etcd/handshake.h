@@ -36,7 +36,7 @@ struct Explanation {
 // presented, and always ends there: no call goes over it. Not to be destroyed by a gRPC thread.
 class Handshake {
  public:
-  Handshake(const Dialer& dialer, const config::Endpoint& endpoint);
+  Handshake(const Dialer& dialer, const Route& route);
 
   // Runs `done` on a gRPC thread once it has ended, or `patience` has.
   void Start(Nanoseconds patience, std::function<void()> done);

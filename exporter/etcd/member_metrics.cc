@@ -237,6 +237,7 @@ void MetricsReading::ListFields(RecordFields& fields) {
   fields("has_handshake_failed", has_handshake_failed);
   fields("clock_offset", clock_offset);
   fields("duration", duration, Presence::kAdded);
+  fields("has_lookup_failed", has_lookup_failed, Presence::kAdded);
 }
 
 }  // namespace warden::etcd

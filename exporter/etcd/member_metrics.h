@@ -115,6 +115,7 @@ struct MetricsReading {
   bool has_handshake_failed = false;
   std::optional<Seconds> clock_offset;  // positive if the member's clock is ahead
   Nanoseconds duration{};               // etcd took the sample at some point during this time
+  bool has_lookup_failed = false;
 
   void ListFields(RecordFields& fields);
 };

@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "exporter/base/resolver.h"
 #include "exporter/base/socket.h"
 
 namespace warden::etcd {
@@ -27,7 +28,8 @@ MetricsPage FetchFrom(http_client::Client& client, const config::Endpoint& serve
   MetricsPage page{.reading = {.url = server.url + "/metrics",
                                .was_connected = response.was_connected,
                                .has_handshake_failed = response.has_handshake_failed,
-                               .clock_offset = response.clock_offset}};
+                               .clock_offset = response.clock_offset,
+                               .has_lookup_failed = response.body.status().Is(kHostLookupFailed)}};
   if (response.body.ok()) {
     page.text = *std::move(response.body);
     page.reading.metrics = ParseMemberMetrics(page.text, limits);

@@ -118,6 +118,7 @@ std::optional<RpcError> StreamSnapshot(Connections& connections, const config::E
                                        Milliseconds idle_timeout, const Deadline& deadline,
                                        const SnapshotSink& sink) {
   const std::shared_ptr<Connection> member = connections.Dial(endpoint, Traffic::kStreams);
+  if (auto error = member->Open(deadline)) return error;
   TokenCache& tokens = connections.backup_tokens();
   Retries retries(connections, tokens, *member, deadline);
   while (true) {
@@ -137,7 +138,7 @@ std::optional<RpcError> StreamSnapshot(Connections& connections, const config::E
     // What the sink has seen must not begin anew.
     if (begun) return end;
     if (retries.Again(token, *end)) continue;
-    FindOutWhy(connections, endpoint, deadline, *end);
+    FindOutWhy(connections, *member, deadline, *end);
     return end;
   }
 }

@@ -100,6 +100,8 @@ struct EndpointView {
   bool has_answered = false;                  // the server has answered a call, if not Status
   // Set if a call over TLS was answered, or if the TLS handshake failed.
   std::optional<ServerCertificate> certificate;
+  // For how long this process was unable to run while it waited for the responses.
+  Nanoseconds observer_stall{};
 };
 
 struct ClusterView {

@@ -68,10 +68,15 @@ class GrpcWatchStream final : public WatchStream {
         deadline_{.at = connections.clock().Steady() + kFirstMessageTimeout,
                   .stop = retries_stop_.get_token()},
         retries_(connections, connections.backup_tokens(), *connection_, deadline_) {
-    Call();
+    if (connection_->is_open()) Call();
   }
 
   std::optional<RpcError> Deliver(const Visitor& visitor, const std::stop_token& stop) override {
+    // A host name is resolved here, where the wait can be interrupted.
+    if (call_ == nullptr) {
+      if (auto error = connection_->Open({.at = deadline_.at, .stop = stop})) return error;
+      Call();
+    }
     std::optional<RpcError> end = TakeArrived(visitor);
     // What the visitor has seen must not begin anew.
     if (!end || has_begun_ || end->code == Code::kOutOfRange || stop.stop_requested()) return end;
@@ -80,7 +85,7 @@ class GrpcWatchStream final : public WatchStream {
       Call();
       return std::nullopt;
     }
-    FindOutWhy(connections_, connection_->endpoint, {.at = deadline_.at, .stop = stop}, *end);
+    FindOutWhy(connections_, *connection_, {.at = deadline_.at, .stop = stop}, *end);
     return end;
   }
 

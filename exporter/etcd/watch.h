@@ -38,6 +38,7 @@ class WatchStream {
   using Visitor = std::function<Status(const WatchMessage& message)>;
   virtual ~WatchStream() = default;
 
+  // The first call may wait for the lookup of the member's host name.
   // Gives the messages that have arrived to the visitor, and does not wait for more. Returns why
   // the watch has ended, once it has. kOutOfRange: the cluster has compacted the first revision.
   // kResourceExhausted: a message is too large. A failure of the visitor ends the watch, and has

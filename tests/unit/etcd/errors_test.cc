@@ -79,9 +79,7 @@ TEST(Classify, SaysInPlainWordsWhyAConnectionFailed) {
       {all + at + "tcp handshaker shutdown", Reason::kConnect},
       {all + at + "connection attempt timed out before receiving SETTINGS frame", Reason::kConnect},
       {all + "UNKNOWN: unix:/run/etcd.sock: No such file or directory", Reason::kConnect},
-      {"DNS resolution failed for etcd-1:2379: C-ares status is not ARES_SUCCESS qtype=A "
-       "name=etcd-1 is_balancer=0: Could not contact DNS servers",
-       Reason::kDns},
+      {all + at + "Too many open files", Reason::kConnect},
   };
   std::string messages;
   for (const auto& each : cases) {

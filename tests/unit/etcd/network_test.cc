@@ -1,12 +1,13 @@
 // Networks as they are: names that vanish, members that come back, answers that stop half-way.
 #include <gtest/gtest.h>
 
+#include <future>
 #include <set>
 #include <thread>
 
+#include "exporter/base/mutex.h"
 #include "tests/unit/etcd/fixture.h"
 #include "tests/unit/support/certificates.h"
-#include "tests/unit/support/dns_server.h"
 #include "tests/unit/support/relay.h"
 #include "tests/unit/support/tcp_port.h"
 #include "tests/unit/support/tries.h"
@@ -16,7 +17,6 @@ namespace {
 
 using testing::CertificateAuthority;
 using testing::CertificateFiles;
-using testing::DnsServer;
 using testing::FakeEtcd;
 using testing::FakeEtcdTls;
 using testing::Relay;
@@ -31,10 +31,34 @@ RpcOutcome<MemberStatus> Ask(Cluster& cluster, Milliseconds patience = kPlenty) 
   return cluster.Observe(Within(patience))->Wait().endpoints.at(0).status;
 }
 
-config::Endpoint Named(const DnsServer& names, int port) {
-  const std::string authority = "member.example:" + std::to_string(port);
-  return {.url = "http://" + authority, .target = names.Target(authority), .tls = false};
-}
+// Resolves every name to the addresses that the test has set. Thread-safe.
+class FakeNames {
+ public:
+  void Set(std::vector<std::string> addresses) {
+    MutexLock lock(state_->mutex);
+    state_->addresses = std::move(addresses);
+  }
+
+  ClusterOptions OptionsAt(int port, const std::string& scheme = "http") const {
+    ClusterOptions options =
+        OptionsFor({*config::ParseEndpoint(scheme + "://member.example:" + std::to_string(port))});
+    options.look_up = [state = state_](const std::string&) -> Result<std::vector<IpAddress>> {
+      MutexLock lock(state->mutex);
+      if (state->addresses.empty()) return Status(Code::kNotFound, "no such name");
+      std::vector<IpAddress> found;
+      for (const std::string& each : state->addresses) found.push_back(*ParseIpAddress(each));
+      return found;
+    };
+    return options;
+  }
+
+ private:
+  struct State {
+    Mutex mutex;
+    std::vector<std::string> addresses WARDEN_GUARDED_BY(mutex);
+  };
+  const std::shared_ptr<State> state_ = std::make_shared<State>();
+};
 
 TEST(Network, ReachesAMemberByIpv6) {
   FakeEtcd member(std::nullopt, 0, "[::1]");
@@ -68,19 +92,73 @@ TEST(Network, HasNoMemberBehindAMissingSocketFile) {
 }
 
 TEST(Network, TriesEveryAddressOfAName) {
-  DnsServer names;
+  FakeNames names;
   FakeEtcd member;
-  names.Set({"127.0.0.2", "127.0.0.1"});  // nobody listens at the first
-  const auto cluster = MakeCluster(OptionsFor({Named(names, member.port())}), TestClock());
+  names.Set({"::1", "127.0.0.2", "127.0.0.1"});  // only the last one has a server
+  const auto cluster = MakeCluster(names.OptionsAt(member.port()), TestClock());
   const auto status = Ask(*cluster);
   EXPECT_TRUE(status.ok()) << status.error->message;
 }
 
+TEST(Network, VerifiesTheNameAndNotItsAddress) {
+  const TempDir directory;
+  CertificateAuthority authority(directory);
+  FakeNames names;
+  names.Set({"127.0.0.1"});
+  for (const std::string name : {"DNS:member.example", "IP:127.0.0.1"}) {
+    const CertificateFiles files = authority.Issue(name.substr(0, 2), {.names = name});
+    FakeEtcd member(FakeEtcdTls{.cert = files.cert, .key = files.key, .client_ca = {}});
+    ClusterOptions options = names.OptionsAt(member.port(), "https");
+    options.tls.ca_file = authority.file();
+    const auto status = Ask(*MakeCluster(options, TestClock()));
+    ASSERT_EQ(status.ok(), name.starts_with("DNS")) << name;
+    EXPECT_TRUE(status.ok() || status.error->tls_fault == TlsFault::kOtherName);
+  }
+}
+
+TEST(Network, AHungLookupTakesOneThreadAndBlocksNothingElse) {
+  FakeEtcd member;
+  ClusterOptions options = FakeNames().OptionsAt(member.port());
+  options.endpoints.push_back(member.endpoint());
+  std::promise<void> release;
+  const auto lookups = std::make_shared<std::atomic<int>>(0);
+  options.look_up = [lookups, released = release.get_future().share()](const std::string&) {
+    ++*lookups;
+    released.wait();
+    return Status(Code::kUnavailable, "no response");
+  };
+  auto cluster = MakeCluster(options, TestClock());
+
+  const ClusterView view = cluster->Observe(Within(kRoomy))->Wait();
+  EXPECT_EQ(ReasonOf(view.endpoints.at(0).status.error), Reason::kDns);
+  EXPECT_TRUE(view.endpoints.at(1).status.ok());
+  const auto snapshot = [&](const Deadline& deadline) {
+    return ReasonOf(cluster->Snapshot(options.endpoints[0], kPlenty, deadline, {}));
+  };
+  EXPECT_EQ(snapshot(Within(kShort)), Reason::kDns);
+  std::stop_source stop;
+  stop.request_stop();
+  EXPECT_EQ(snapshot(Within(kPlenty, stop.get_token())), Reason::kCanceled);
+  cluster.reset();
+  EXPECT_EQ(*lookups, 1);
+  release.set_value();
+}
+
+TEST(Network, RecordsThatThisProcessWasStalled) {
+  FakeEtcd member;
+  member.Hang(Rpc::kStatus);
+  SkippingClock clock;
+  const auto cluster = MakeCluster(OptionsFor({member.endpoint()}), clock);
+  const auto observation = cluster->Observe(clock.Within(kRoomy));
+  clock.Skip(Seconds(10));
+  EXPECT_GE(observation->Wait().endpoints.at(0).observer_stall, Seconds(5));
+}
+
 TEST(Network, KeepsAMemberWhoseNameStopsResolving) {
-  DnsServer names;
+  FakeNames names;
   FakeEtcd member;
   names.Set({"127.0.0.1"});
-  const auto cluster = MakeCluster(OptionsFor({Named(names, member.port())}), TestClock());
+  const auto cluster = MakeCluster(names.OptionsAt(member.port()), TestClock());
   ASSERT_TRUE(Ask(*cluster).ok());
   names.Set({});
   const auto status = Ask(*cluster);
@@ -88,9 +166,9 @@ TEST(Network, KeepsAMemberWhoseNameStopsResolving) {
 }
 
 TEST(Network, SeesAMemberAgainAsSoonAsItsNameResolves) {
-  DnsServer names;
+  FakeNames names;
   FakeEtcd member;
-  const auto cluster = MakeCluster(OptionsFor({Named(names, member.port())}), TestClock());
+  const auto cluster = MakeCluster(names.OptionsAt(member.port()), TestClock());
   for (int i = 0; i < 3; ++i) {
     const auto status = Ask(*cluster);
     EXPECT_EQ(ReasonOf(status.error), Reason::kDns) << status.error->message;
@@ -102,10 +180,10 @@ TEST(Network, SeesAMemberAgainAsSoonAsItsNameResolves) {
 
 TEST(Network, FollowsANameToAnotherAddress) {
   EXPECT_TRUE(testing::PassesOnce([] {
-    DnsServer names;
+    FakeNames names;
     names.Set({"127.0.0.2"});
     FakeEtcd member;
-    const auto cluster = MakeCluster(OptionsFor({Named(names, member.port())}), TestClock());
+    const auto cluster = MakeCluster(names.OptionsAt(member.port()), TestClock());
     const auto before = Ask(*cluster);
     EXPECT_EQ(ReasonOf(before.error), Reason::kConnect) << before.error->message;
     names.Set({"127.0.0.1"});
