@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/base/resolver.h"
 #include "exporter/diagnosis/thresholds.h"
 
 namespace warden::collector {
@@ -46,10 +47,13 @@ bool Monitor::IsPortClosed(const config::Endpoint& endpoint, const etcd::Metrics
                            const std::stop_token& stop) const {
   if (reading.metrics.ok() || !reading.is_at_client_port || reading.has_handshake_failed)
     return false;
-  if (!reading.was_connected) return true;
-  if (reading.metrics.error().code() != Code::kDeadlineExceeded) return false;
+  const Code code = reading.metrics.error().code();
+  // Without an address or a socket, the port was never tried.
+  if (!reading.was_connected) return !reading.has_lookup_failed && code != Code::kUnknown;
+  if (code != Code::kDeadlineExceeded) return false;
   const Deadline soon{.at = clock_.Steady() + kVersionTimeout, .stop = stop};
-  return cluster_->ReadPage(endpoint, "/version", soon).status().code() == Code::kDeadlineExceeded;
+  const Status version = cluster_->ReadPage(endpoint, "/version", soon).status();
+  return version.code() == Code::kDeadlineExceeded && !version.Is(kHostLookupFailed);
 }
 
 etcd::MetricsPage Monitor::Read(const config::Endpoint& endpoint, const Deadline& deadline) {

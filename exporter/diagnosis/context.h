@@ -53,11 +53,18 @@ struct Context {
 
 // roster.cc: matches endpoints to member IDs, and sets each member's state. Runs first.
 void FindMembers(Context& context);
+// The member's state according to its peers' metrics. kWorks means only that it is connected.
+MemberState AskPeers(const Context& context, const MemberVerdict& member);
 // Whether the member's metrics appear to be served only on loopback, as the local member's are.
 // Being unable to read them is then expected, and raises no alert.
 bool HasLoopbackMetrics(const Context& context, const ObservedMember& observed);
+// visibility.cc: reports the observer's own problems, and makes the members that they hide unknown.
+// Runs second, so that no later check blames such a member.
+void FindBlindSpots(Context& context);
 // failures.cc: reports the most likely cause for each member that is not working.
 void ExplainFailures(const Context& context);
+// The cause that it reports for an unreachable member.
+Cause CauseOfSilence(const Context& context, const ObservedMember& observed);
 // links.cc: network partitions between members. Returns a finding if one of this member's peer
 // connections is down.
 std::optional<Finding> FindPartition(const Context& context, const ObservedMember& observed);
@@ -69,6 +76,11 @@ bool MissesReplies(const ObservedMember& leader, std::uint64_t member_id);
 bool MissesStreamHeartbeats(const ObservedMember& follower, std::uint64_t member_id);
 // Whether `peer` is healthy and has evidence that this member takes part in Raft.
 bool SeesRaftActivity(const ObservedMember& peer, std::uint64_t member_id);
+// Whether the peer's latest samples, all taken after `since`, show that this member is running.
+// Both require the peer's metrics.
+bool ReceivesRaftMessages(const ObservedMember& peer, std::uint64_t member_id, SteadyTime since);
+bool ReceivesStreamHeartbeats(const ObservedMember& follower, std::uint64_t member_id,
+                              SteadyTime since);
 // Whether the member's process had been up long enough at `time` to connect to its peers.
 bool WasRunning(const ObservedMember& observed, WallTime time);
 void CheckLinks(const Context& context);

@@ -46,6 +46,7 @@ void AddUnreadMetrics(const Context& context) {
     if (context.evidence.history == nullptr || !observed.member.answers || observed.is_foreign) {
       continue;
     }
+    if (observed.member.blind_spot != Cause::kNone) continue;
     Finding finding{.cause = Cause::kMetricsUnreadable, .severity = Severity::kNotChecked};
     if (HasLoopbackMetrics(context, observed)) {
       finding.found =
@@ -169,6 +170,7 @@ Verdict Diagnose(const Evidence& evidence) {
                   .is_kine = IsKine(evidence.view)};
   Context context{.evidence = evidence, .verdict = verdict};
   FindMembers(context);
+  FindBlindSpots(context);
   if (verdict.is_kine) {
     ExplainFailures(context);
     context.AddForCluster(

@@ -367,6 +367,10 @@ void AddOutsider(const Context& context, const ObservedMember& observed) {
 
 }  // namespace
 
+Cause CauseOfSilence(const Context& context, const ObservedMember& observed) {
+  return ExplainSilence(context, observed).cause;
+}
+
 void ExplainFailures(const Context& context) {
   for (const ObservedMember& observed : context.members) {
     if (observed.endpoint_view != nullptr) AddOutsider(context, observed);

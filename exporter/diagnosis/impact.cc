@@ -56,18 +56,43 @@ bool AreSeveralVotersDown(const Context& context) {
   return std::ranges::count_if(context.verdict.members, is_away) > 1;
 }
 
+bool HasLasted(const Context& context, std::optional<WallTime> since, Nanoseconds span) {
+  return since && context.evidence.view.started - *since >= span;
+}
+
 bool IsUrgent(const Context& context, const Finding& finding) {
   const Trends* history = context.evidence.history;
-  const auto has_lasted = [&](std::optional<WallTime> since) {
-    return since && context.evidence.view.started - *since >= context.limits().member_down_critical;
-  };
+  const Nanoseconds limit = context.limits().member_down_critical;
   if (finding.cause == Cause::kNoTolerance)
-    return history != nullptr && has_lasted(history->FindBeginning(finding));
+    return history != nullptr && HasLasted(context, history->FindBeginning(finding), limit);
 
   const MemberVerdict* member = context.verdict.Find(finding.member_id);
   if (!ReportsMemberDown(finding.alert) || member == nullptr || !member->is_voter()) return false;
   if (context.verdict.has_quorum == true && AreSeveralVotersDown(context)) return true;
-  return history != nullptr && has_lasted(history->DownSince(member->id));
+  if (history == nullptr) return false;
+  // A voter in a blind spot may be failing too. But this member may be in the same blind spot, and
+  // its peers need a few samples to show that.
+  constexpr Seconds kWitnessDelay{45};
+  const bool has_unseen = std::ranges::any_of(context.verdict.members, [](const auto& each) {
+    return each.is_voter() && each.blind_spot != Cause::kNone;
+  });
+  return HasLasted(context, history->DownSince(member->id),
+                   has_unseen ? std::min<Nanoseconds>(kWitnessDelay, limit) : limit);
+}
+
+// A blind spot is urgent only if it puts backups or monitoring at risk.
+bool IsUrgentBlindSpot(const Context& context, const Finding& finding) {
+  const Verdict& verdict = context.verdict;
+  const MemberVerdict* member = verdict.Find(finding.member_id);
+  if (member == nullptr || context.evidence.history == nullptr) return false;
+  const bool has_backup_source = std::ranges::any_of(verdict.members, [](const auto& each) {
+    return each.is_voter() && each.works() && each.blind_spot == Cause::kNone;
+  });
+  // A firewall that closes every member may be keeping out all other clients too.
+  if (!has_backup_source && finding.cause == Cause::kPathBlocked) return true;
+  const bool is_harmless = has_backup_source && (member->is_seen_running || !member->is_voter());
+  return !is_harmless && HasLasted(context, context.evidence.history->FindBeginning(finding),
+                                   context.limits().member_down_critical);
 }
 
 }  // namespace
@@ -75,8 +100,11 @@ bool IsUrgent(const Context& context, const Finding& finding) {
 void AdjustSeverities(const Context& context) {
   if (const auto& window = context.evidence.view.maintenance) ApplyMaintenance(context, *window);
   for (Finding& finding : context.verdict.findings) {
-    if (finding.severity == Severity::kWarning && IsUrgent(context, finding))
-      finding.severity = Severity::kError;
+    const bool is_urgent =
+        IsObserverCause(finding.cause)
+            ? IsUrgentBlindSpot(context, finding)
+            : finding.severity == Severity::kWarning && IsUrgent(context, finding);
+    if (is_urgent) finding.severity = Severity::kError;
   }
 }
 

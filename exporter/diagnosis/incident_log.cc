@@ -113,7 +113,8 @@ std::vector<const Finding*> ListByPrecedence(const Verdict& verdict) {
     if (is_reported && finding.severity >= Severity::kWarning) findings.push_back(&finding);
   }
   std::ranges::stable_sort(findings, {}, [](const Finding* finding) {
-    return std::pair(FindAlertDefinition(finding->alert), IsSymptom(*finding));
+    return std::tuple(FindAlertDefinition(finding->alert), IsSymptom(*finding),
+                      IsObserverCause(finding->cause));
   });
   return findings;
 }

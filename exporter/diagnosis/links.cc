@@ -62,6 +62,12 @@ std::optional<Finding> FindExpiredCertificate(const Context& context,
                  .advice = FirstStepFor(Cause::kPeerCertificateExpired)};
 }
 
+bool WasConnected(const ObservedMember& peer, const std::optional<Interval>& interval,
+                  std::uint64_t member_id, SteadyTime since) {
+  return interval && peer.readings->last()->finished - interval->span >= since &&
+         interval->before.Peer(member_id).is_active && interval->now.Peer(member_id).is_active;
+}
+
 Finding DescribeCut(const Context& context, const ObservedMember& observed,
                     const std::vector<const ObservedMember*>& peers) {
   std::optional<Finding> finding = FindExpiredCertificate(context, observed);
@@ -161,6 +167,32 @@ bool SeesRaftActivity(const ObservedMember& peer, std::uint64_t member_id) {
   const std::optional<Interval> recent = peer.readings->Recent();
   return recent &&
          recent->now.Peer(member_id).received_bytes > recent->before.Peer(member_id).received_bytes;
+}
+
+bool ReceivesRaftMessages(const ObservedMember& peer, std::uint64_t member_id, SteadyTime since) {
+  const std::optional<Interval> recent = peer.readings->Recent();
+  return WasConnected(peer, recent, member_id, since) &&
+         recent->now.Peer(member_id).received_bytes > recent->before.Peer(member_id).received_bytes;
+}
+
+// etcd counts these heartbeats without their sender, so they vouch only for all connected peers.
+bool ReceivesStreamHeartbeats(const ObservedMember& follower, std::uint64_t member_id,
+                              SteadyTime since) {
+  const auto connected = static_cast<double>(std::ranges::count_if(
+      follower.metrics()->peers, [](const auto& peer) { return peer.second.is_active; }));
+  // Each stream can have one heartbeat more or less, which must not add up to half a peer's.
+  const Seconds span_min(connected > 2 ? 15 : 10);
+  const std::optional<Interval> trailing = follower.readings->Trailing(span_min);
+  if (!WasConnected(follower, trailing, member_id, since) || trailing->span < span_min)
+    return false;
+
+  // Followers send each other only stream heartbeats, so `sent` is also what each peer should send.
+  const double sent =
+      trailing->now.Peer(member_id).sent_bytes - trailing->before.Peer(member_id).sent_bytes;
+  const double received =
+      trailing->now.Peer(0).received_bytes - trailing->before.Peer(0).received_bytes;
+  return sent > 0 && sent <= StreamHeartbeatBytes(follower.member, trailing->span) &&
+         received >= (connected - 0.5) * sent;
 }
 
 // The member with the most cut links is named first, and no link is reported twice.

@@ -227,20 +227,6 @@ bool WillBeDialled(const Evidence& evidence, const etcd::Member& member) {
   return evidence.discovers && !etcd::DiscoveredEndpoints({member}, configured).empty();
 }
 
-MemberState AskPeers(const Context& context, const MemberVerdict& member) {
-  MemberState state = MemberState::kUnknown;
-  for (const ObservedMember& peer : context.members) {
-    if (peer.metrics() == nullptr || !peer.member.answers || peer.is_foreign) continue;
-    // A connection stays active for minutes after a partition, and indefinitely with a hung disk.
-    if (MissesReplies(peer, member.id) || MissesStreamHeartbeats(peer, member.id))
-      return MemberState::kUnreachable;
-    if (peer.metrics()->Peer(member.id).is_active)
-      return peer.member.works() ? MemberState::kWorks : MemberState::kUnknown;
-    if (WasRunning(peer, peer.readings->attempt().time)) state = MemberState::kUnreachable;
-  }
-  return state;
-}
-
 // These endpoints get no row, so a typo in one of them would otherwise go unmentioned.
 void NoteAliases(const Context& context, const std::vector<const EndpointView*>& aliases) {
   if (aliases.empty()) return;
@@ -255,6 +241,20 @@ void NoteAliases(const Context& context, const std::vector<const EndpointView*>&
 }
 
 }  // namespace
+
+MemberState AskPeers(const Context& context, const MemberVerdict& member) {
+  MemberState state = MemberState::kUnknown;
+  for (const ObservedMember& peer : context.members) {
+    if (peer.metrics() == nullptr || !peer.member.answers || peer.is_foreign) continue;
+    // A connection stays active for minutes after a partition, and indefinitely with a hung disk.
+    if (MissesReplies(peer, member.id) || MissesStreamHeartbeats(peer, member.id))
+      return MemberState::kUnreachable;
+    if (peer.metrics()->Peer(member.id).is_active)
+      return peer.member.works() ? MemberState::kWorks : MemberState::kUnknown;
+    if (WasRunning(peer, peer.readings->attempt().time)) state = MemberState::kUnreachable;
+  }
+  return state;
+}
 
 bool HasLoopbackMetrics(const Context& context, const ObservedMember& observed) {
   if (observed.readings == nullptr) return false;

@@ -64,6 +64,7 @@ void SharedReadings::ListFields(RecordFields& fields) {
   fields("last_maintenance", ById(trends.last_maintenance), Presence::kAdded);
   fields("revision_gaps", trends.revision_gaps, Presence::kAdded);
   fields("working_since", trends.working_since);
+  fields("silent_since", trends.silent_since, Presence::kAdded);
   fields("events", trends.timeline.events);
   fields("elections", trends.timeline.elections);
   fields("samples", ById(trends.timeline.samples));

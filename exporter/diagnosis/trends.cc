@@ -6,6 +6,7 @@
 
 #include "exporter/diagnosis/alert_table.h"
 #include "exporter/diagnosis/thresholds.h"
+#include "exporter/etcd/membership.h"
 
 namespace warden::diagnosis {
 namespace {
@@ -67,6 +68,18 @@ void AddSample(std::deque<Sample>& samples, const MemberVerdict& member, WallTim
   samples.back() = sample;
 }
 
+// Keeps, for each endpoint that meets the condition, since when it has done so.
+void TrackSince(std::map<std::string, SteadyTime>& since, const etcd::ClusterView& view,
+                bool (*condition)(const etcd::EndpointView&)) {
+  std::map<std::string, SteadyTime> next;
+  for (const etcd::EndpointView& endpoint : view.endpoints) {
+    if (!condition(endpoint)) continue;
+    const auto known = since.find(endpoint.endpoint.url);
+    next[endpoint.endpoint.url] = known == since.end() ? view.began : known->second;
+  }
+  since = std::move(next);
+}
+
 }  // namespace
 
 void Trends::AddElection(const Verdict& verdict, const etcd::ClusterView& view) {
@@ -121,7 +134,8 @@ std::optional<WallTime> Trends::DownSince(std::uint64_t member_id) const {
   for (const Incident& incident : incidents.incidents()) {
     for (const Event& event : incident.events) {
       const Finding& finding = event.finding;
-      if (!event.ended && finding.member_id == member_id && ReportsMemberDown(finding.alert))
+      if (!event.ended && finding.member_id == member_id && ReportsMemberDown(finding.alert) &&
+          !IsObserverCause(finding.cause))
         return event.began;
     }
   }
@@ -135,7 +149,7 @@ void Trends::AddOutages(const Verdict& verdict, const etcd::ClusterView& view) {
       last_maintenance[member.id] = view.began;
       continue;
     }
-    if (!member.listed || member.works()) continue;
+    if (!member.listed || member.works() || member.is_seen_running) continue;
     // A check without a result neither starts nor ends an outage.
     const std::optional<WallTime> since = DownSince(member.id);
     if (since || member.is_down())
@@ -154,13 +168,10 @@ void Trends::Add(const Verdict& verdict, const etcd::ClusterView& view) {
   revision_gaps.Add(view, verdict.cluster_id);
   AddEvents(timeline.events, verdict, now);
   incidents.Add(verdict, now);
-  std::map<std::string, SteadyTime> working;
-  for (const etcd::EndpointView& endpoint : view.endpoints) {
-    if (!endpoint.read || !endpoint.read->ok()) continue;
-    const auto known = working_since.find(endpoint.endpoint.url);
-    working[endpoint.endpoint.url] = known == working_since.end() ? view.began : known->second;
-  }
-  working_since = std::move(working);
+  TrackSince(working_since, view,
+             [](const etcd::EndpointView& each) { return each.read && each.read->ok(); });
+  TrackSince(silent_since, view,
+             [](const etcd::EndpointView& each) { return !etcd::IsAnswered(each.status); });
   AddElection(verdict, view);
   auto& elections = timeline.elections;
   while (!elections.empty() &&

@@ -49,6 +49,7 @@ struct Trends {
   std::map<std::string, MetricsHistory> readings;       // by endpoint URL
   std::map<std::uint64_t, Validity> peer_certificates;  // by member ID
   std::map<std::string, SteadyTime> working_since;      // first of the successful reads, by URL
+  std::map<std::string, SteadyTime> silent_since;       // first view without a response, by URL
   // By member ID: when its unplanned outage started, and when it was last seen in maintenance.
   std::map<std::uint64_t, WallTime> down_since;
   std::map<std::uint64_t, SteadyTime> last_maintenance;

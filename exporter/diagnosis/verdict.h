@@ -25,6 +25,9 @@ enum class MemberState {
 };
 std::string_view StateName(MemberState state);  // "works", "fails", "unreachable", "unknown"
 
+// Whether the cause is a problem of etcd-warden or its host, and says nothing about etcd.
+bool IsObserverCause(Cause cause);
+
 std::string_view LevelName(Severity severity);  // "critical", "warning", "note", "unknown"
 
 // Key values from a member's latest metrics. Unknown values are etcd::kAbsent.
@@ -60,6 +63,10 @@ struct MemberVerdict {
   std::vector<std::string> warnings;
   std::vector<Remedy> remedies;
   std::optional<Validity> peer_certificate = {};
+  // The observer's own problem with this member, or kNone. The state is then kUnknown, or kWorks
+  // while an existing connection lasts.
+  Cause blind_spot = Cause::kNone;
+  bool is_seen_running = false;  // despite the blind spot, such as by a peer
 
   // A member can work without being healthy: under a NOSPACE alarm, it serves reads but no writes.
   bool works() const { return state == MemberState::kWorks; }

@@ -63,6 +63,9 @@ void ListPart(RecordFields& fields, etcd::RpcError& error) {
   if (fields.from() != nullptr) error = {.code = status.code(), .message = status.cause()};
   fields("reason", Named{error.reason, etcd::ReasonName, etcd::Reason::kOther});
   fields("detail", error.detail);
+  if (error.reason != etcd::Reason::kTls) return;
+  fields("tls_fault", Named{error.tls_fault, etcd::TlsFaultName, etcd::TlsFault::kOther},
+         Presence::kAdded);
 }
 
 template <typename Value>
@@ -92,6 +95,7 @@ struct EndpointRecord {
     ListIfPresent(fields, "read", value.read);
     fields("is_connected", value.is_connected);
     fields("has_answered", value.has_answered);
+    fields("observer_stall", value.observer_stall, Presence::kAdded);
   }
 };
 

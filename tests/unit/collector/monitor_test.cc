@@ -20,6 +20,13 @@ class MonitorTest : public ::testing::Test {
     cluster_->read_page = [this](const config::Endpoint& endpoint, const Deadline& deadline) {
       ++readings_;
       if (hangs_) Pause(Seconds(600), deadline.stop);
+      if (!has_dns_) {
+        return etcd::MetricsPage{.reading = {.finished = clock_.Steady(),
+                                             .url = endpoint.url + "/metrics",
+                                             .metrics = Status(Code::kUnavailable, "no DNS"),
+                                             .is_at_client_port = true,
+                                             .has_lookup_failed = true}};
+      }
       const auto place = std::ranges::find(config_.endpoints, endpoint) - config_.endpoints.begin();
       const auto metrics = testing::MakeMetrics(static_cast<std::size_t>(place) + 1);
       return etcd::MetricsPage{.reading = {.finished = clock_.Steady(), .metrics = metrics}};
@@ -35,6 +42,7 @@ class MonitorTest : public ::testing::Test {
   testing::FakeClock clock_{testing::kViewTime};
   std::atomic<int> readings_ = 0;
   std::atomic<bool> hangs_ = false;
+  std::atomic<bool> has_dns_ = true;
   const std::shared_ptr<testing::FakeCluster> cluster_ = std::make_shared<testing::FakeCluster>();
   std::shared_ptr<Monitor> monitor_;
   TaskPool pool_{4};  // its tasks use the other fields
@@ -63,6 +71,24 @@ TEST_F(MonitorTest, GivesAVerdictWhilePagesHang) {
   const diagnosis::Verdict verdict = monitor_->Diagnose({.view = view_});
   EXPECT_EQ(verdict.voters_working, 3);
   EXPECT_TRUE(verdict.Has(Cause::kMetricsUnreadable));
+}
+
+TEST_F(MonitorTest, DoesNotTakeAFailedLookupForAClosedPort) {
+  const auto scrape = [&] {
+    Observe();
+    AwaitReadings();
+    view_.began = clock_.Steady();
+    const diagnosis::Verdict verdict = monitor_->Diagnose({.view = view_});
+    clock_.Advance(Seconds(15));
+    return verdict;
+  };
+  scrape();
+  has_dns_ = false;
+  for (int i = 0; i < 3; ++i) scrape();
+  const diagnosis::Verdict verdict = scrape();
+  EXPECT_EQ(verdict.voters_working, 3);
+  EXPECT_TRUE(verdict.Has(Cause::kLookupFailed));
+  EXPECT_FALSE(verdict.Has(Cause::kPathBlocked));
 }
 
 TEST_F(MonitorTest, ReadsAForgottenPeerCertificateAgainAtOnce) {

@@ -51,6 +51,7 @@ struct Incident {
   std::array<etcd::MemberMetrics, 3> pages = {MakeMetrics(1), MakeMetrics(2), MakeMetrics(3)};
   std::array<Seconds, 3> clock_offsets{};
   std::array<bool, 3> sends_page = {true, true, true};
+  std::array<bool, 3> is_running = {true, true, true};
   // Between two readings, each member finishes ten syncs of this duration; none if it is 0.
   std::array<double, 3> sync_seconds = {0.002, 0.002, 0.002};
   config::LimitsConfig limits;
@@ -73,11 +74,11 @@ struct Incident {
 
   void Stop(std::size_t index) {
     FailStatus(view.endpoints.at(index), etcd::Reason::kConnect);
-    sends_page.at(index) = false;
+    sends_page.at(index) = is_running.at(index) = false;
   }
   void StartAll() {
     view.endpoints = MakeView(3, "3.5.21").endpoints;
-    sends_page = {true, true, true};
+    sends_page = is_running = {true, true, true};
   }
 
   diagnosis::Verdict DiagnoseNow() const {
@@ -95,7 +96,7 @@ struct Incident {
     syncs.count += sync_seconds.at(i) > 0 ? 10 : 0;
     syncs.seconds += 10 * sync_seconds.at(i);
     for (auto& [id, peer] : pages.at(i).peers) {
-      if (i > 0 && id == kMemberIds[1] && peer.is_active)
+      if (i > 0 && id == kMemberIds[1] && peer.is_active && is_running[0])
         peer.received_bytes += 7000;  // heartbeats
     }
     pages.at(i).commits.count += sync_seconds.at(i) > 0 ? 10 : 0;
