@@ -114,9 +114,10 @@ Finding JudgeUncovered(const etcd::Member& member, bool is_reached, const Cluste
 
 // What the other checks say in their own words.
 bool IsSaidElsewhere(const Finding& finding, const ClusterFacts& facts) {
-  constexpr std::array kElsewhere = {Cause::kNoConnection, Cause::kHandshakeRefused,
-                                     Cause::kNotStarted,   Cause::kWrongCluster,
-                                     Cause::kUserRefused,  Cause::kClockOff};
+  constexpr std::array kElsewhere = {Cause::kNoConnection,     Cause::kHandshakeRefused,
+                                     Cause::kNotStarted,       Cause::kWrongCluster,
+                                     Cause::kUserRefused,      Cause::kClockOff,
+                                     Cause::kClientCertificate};
   if (finding.alert.starts_with("EtcdCertificate")) return true;
   // The daemon, or the peers of a member, can find a fault that the endpoints do not show here.
   const auto member = std::ranges::find(facts.health.members, finding.key(), &health::Member::key);

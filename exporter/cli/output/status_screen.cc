@@ -160,7 +160,9 @@ std::string FormatClusterScreen(const health::Cluster& cluster, const diagnosis:
 }
 
 std::string FormatRecoverHint(const diagnosis::Verdict& verdict, const Console& console) {
-  const bool is_down = verdict.Has(Cause::kClusterUnreachable) || verdict.Has(Cause::kNoQuorum);
+  const bool is_down = verdict.Has(Cause::kNoQuorum) ||
+                       (verdict.Has(Cause::kClusterUnreachable) &&
+                        std::ranges::any_of(verdict.members, &diagnosis::MemberVerdict::is_down));
   if (!is_down && !verdict.Has(Cause::kDataLost) && !verdict.Has(Cause::kDuplicateMember))
     return "";
   const std::string command = console.printer({"recover", {"--dry-run"}});
