@@ -193,6 +193,30 @@ def _check_no_page(world: World) -> None:
     wait_until(is_warning, LIMIT, "one member that is down is only a warning", interval=2)
 
 
+def _check_blind_spot(world: World, incident: Incident, began: float) -> None:
+    """Every write succeeds, so the alert must name the daemon's own problem, and not etcd's."""
+    causes = json.loads((ROOT / "alerts" / "diagnosis.json").read_text())["causes"]
+    words = causes[incident.cause]["words"]
+
+    def is_notified() -> bool:
+        sent = [alert for each in world.monitoring.notifications for alert in each.alerts]
+        return any(
+            alert["severity"] == incident.blind_spot
+            and words in alert["summary"]
+            and any(labels.items() <= alert.items() for labels in sent)
+            for alert in world.monitoring.firing()
+        )
+
+    wait_until(is_notified, LIMIT, f"a {incident.blind_spot} notification says {words!r}", (), 2)
+    if incident.blind_spot == "warning":
+        _check_no_page(world)
+    states = {each["name"]: each["state"] for each in world.wardens[0].page()["members"]}
+    if not set(states.values()) <= {"works", "unknown"}:
+        raise LabError(f"the page blames a member: {states}")
+    if failing := set(world.ranks) - world.witness.writable(began, time.time()):
+        raise LabError(f"the fault should hurt no client, but writes fail through {failing}")
+
+
 def _play(incident: Incident, world: World, recorder: Recorder | None) -> str:
     """Returns one line about the verdict, or raises LabError. The fault is never ended."""
     lasting = contextmanager(incident.fault)(world)
@@ -215,7 +239,9 @@ def _play(incident: Incident, world: World, recorder: Recorder | None) -> str:
         recorder.finish(incident, began)
     if incident.fails_over:
         _check_no_page(world)
-    if not incident.hurts and incident.cause != "no_new_connections":
+    if incident.blind_spot:
+        _check_blind_spot(world, incident, began)
+    elif not incident.hurts and incident.cause != "no_new_connections":
         wait_until(
             lambda: (
                 len(world.monitoring.query('etcd_server_id{job="warden-members", member!=""}'))

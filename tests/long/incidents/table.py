@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 
-from lab.faults import trends
+from lab.faults import observer, trends
 from lab.faults.base import Fault
 from lab.faults.clusters import ClusterComesBackEmpty, ClusterSetBack, QuotaExceeded
 from lab.faults.members import (
@@ -51,6 +51,8 @@ class Incident:
     notifies: bool = True  # otherwise the member is back at once, and the finding is a note
     is_long: bool = False  # it needs minutes, so the default run of the tests leaves it out
     fails_over: bool = False  # one member is down, and its clients can use the others
+    # For a fault on the daemon's side, which no client notices: the severity of its alert.
+    blind_spot: str | None = None
 
     @property
     def pages(self) -> bool:
@@ -79,6 +81,10 @@ def _lasting(fault: Fault, seconds: float):
 
 def _trend(name: str, fault, cause: str, members, stock=None, **more) -> Incident:
     return Incident(name, fault, cause, members, stock, hurts=False, **more)
+
+
+def _blind_spot(name: str, fault, cause: str, members, severity: str, **more) -> Incident:
+    return _trend(name, fault, cause, members, blind_spot=severity, **more)
 
 
 _HANG = [MemberDiskHangs(rank, "all") for rank in ALL]
@@ -154,6 +160,15 @@ INCIDENTS = (
     _trend("database-fills-steadily", trends.database_fills_steadily, "quota_near", None,
            size=1, is_long=True, **_SMALL),
     _trend("clock-is-off", ClockSteps(0, 600).apply, "clock_off", ALL),
+    _blind_spot("firewall-hides-the-majority", observer.firewall("drop", 0, 1), "path_blocked",
+                (0, 1), "warning"),
+    _blind_spot("firewall-rejects-followers", observer.firewall("reject", 1, 2), "path_blocked",
+                (1, 2), "warning", tls=True),
+    _blind_spot("firewall-drops-new-connections", observer.firewall_drops_new_connections,
+                "path_blocked", ALL, "critical"),
+    _blind_spot("dns-server-hangs", observer.dns_server_hangs, "lookup_failed", (1, 2), "warning"),
+    _blind_spot("client-certificate-expires", observer.client_certificate_expires,
+                "client_certificate", None, "critical", tls=True, affected=ALL),
 )
 # fmt: on
 BY_NAME = {incident.name: incident for incident in INCIDENTS}
