@@ -9,6 +9,7 @@ function(c, w, p)
   local suspect = '{{ with $labels.member }}; check {{ . }}{{ end }}';
 
   local unreachable = ['no_connection', 'handshake_refused', 'call_hangs', 'peer_certificate_expired'];
+  local blindSpots = ['lookup_failed', 'path_blocked', 'client_certificate', 'observer_overloaded'];
   local stuck = ['apply_stuck', 'disk_slow', 'disk_hangs', 'link_cut'];
   local wastedSpace = ['no_compaction', 'free_pages'];
   local tooLong = 'for `limits.member_down_critical` (default 15m)';
@@ -36,7 +37,7 @@ function(c, w, p)
       expr+: '\nunless ignoring (alert) ' + p.select('EtcdQuorumLost'),
       headline: 'no endpoint of %s is responding to etcd-warden' % w.clusterName,
       condition: 'No member responds to any request.',
-      causes: unreachable,
+      causes: unreachable + blindSpots,
     },
 
     EtcdWritesStalled: p.incident('EtcdWritesStalled') {
@@ -61,7 +62,7 @@ function(c, w, p)
       escalation: |||
         The voting member has not responded %s, or another member is failing or in maintenance too.
       ||| % tooLong,
-      causes: unreachable,
+      causes: unreachable + blindSpots,
     },
 
     EtcdMemberUnstarted: p.incident('EtcdMemberUnstarted') {
