@@ -53,12 +53,20 @@ groups:
         {{- else if eq $value 3.0 }}: the TLS handshake fails
         {{- else if eq $value 4.0 }}: etcd accepts connections but does not respond
         {{- else if eq $value 14.0 }}: a peer certificate has expired
+        {{- else if eq $value 33.0 }}: etcd-warden cannot resolve the host name
+        {{- else if eq $value 34.0 }}: etcd is running, but etcd-warden cannot connect to it
+        {{- else if eq $value 35.0 }}: etcd rejects etcd-warden's client certificate
+        {{- else if eq $value 36.0 }}: etcd-warden is overloaded
         {{- end }}
       description: |-
         No member responds to any request. The cluster is down or unreachable from etcd-warden. First step:
         {{- if eq $value 3.0 }} check the expiry, names and CA of the server and client certificates.
         {{- else if eq $value 4.0 }} etcd is probably hung, or is starting and waiting for quorum or a snapshot; check the member's log.
         {{- else if eq $value 14.0 }} renew the certificate in --peer-cert-file; with kubeadm, run `kubeadm certs renew etcd-peer`.
+        {{- else if eq $value 33.0 }} check DNS on etcd-warden's host with `getent hosts NAME`; the name of a container or pod resolves only while it runs.
+        {{- else if eq $value 34.0 }} check the firewalls and routes between etcd-warden's host and the client port, and etcd's --listen-client-urls.
+        {{- else if eq $value 35.0 }} check the expiry and CA of the certificate in tls.cert_file, and renew it.
+        {{- else if eq $value 36.0 }} check the load and swap on etcd-warden's host, and its limits on CPU, memory and open files.
         {{- else }} check that etcd is running, then run `etcd-warden doctor --cluster {{ $labels.etcd_cluster }}`.
         {{- end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdClusterUnreachable.md
@@ -231,12 +239,20 @@ groups:
         {{- else if eq $value 3.0 }}: the TLS handshake fails
         {{- else if eq $value 4.0 }}: etcd accepts connections but does not respond
         {{- else if eq $value 14.0 }}: a peer certificate has expired
+        {{- else if eq $value 33.0 }}: etcd-warden cannot resolve the host name
+        {{- else if eq $value 34.0 }}: etcd is running, but etcd-warden cannot connect to it
+        {{- else if eq $value 35.0 }}: etcd rejects etcd-warden's client certificate
+        {{- else if eq $value 36.0 }}: etcd-warden is overloaded
         {{- end }}
       description: |-
         The voting member has not responded for `limits.member_down_critical` (default 15m), or another member is failing or in maintenance too. Clients of this member hang or must fail over. First step:
         {{- if eq $value 3.0 }} check the expiry, names and CA of the server and client certificates.
         {{- else if eq $value 4.0 }} etcd is probably hung, or is starting and waiting for quorum or a snapshot; check the member's log.
         {{- else if eq $value 14.0 }} renew the certificate in --peer-cert-file; with kubeadm, run `kubeadm certs renew etcd-peer`.
+        {{- else if eq $value 33.0 }} check DNS on etcd-warden's host with `getent hosts NAME`; the name of a container or pod resolves only while it runs.
+        {{- else if eq $value 34.0 }} check the firewalls and routes between etcd-warden's host and the client port, and etcd's --listen-client-urls.
+        {{- else if eq $value 35.0 }} check the expiry and CA of the certificate in tls.cert_file, and renew it.
+        {{- else if eq $value 36.0 }} check the load and swap on etcd-warden's host, and its limits on CPU, memory and open files.
         {{- else }} check that the host is up and etcd is running, then check its log and disk space.
         {{- end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
@@ -251,12 +267,20 @@ groups:
         {{- else if eq $value 3.0 }}: the TLS handshake fails
         {{- else if eq $value 4.0 }}: etcd accepts connections but does not respond
         {{- else if eq $value 14.0 }}: a peer certificate has expired
+        {{- else if eq $value 33.0 }}: etcd-warden cannot resolve the host name
+        {{- else if eq $value 34.0 }}: etcd is running, but etcd-warden cannot connect to it
+        {{- else if eq $value 35.0 }}: etcd rejects etcd-warden's client certificate
+        {{- else if eq $value 36.0 }}: etcd-warden is overloaded
         {{- end }}
       description: |-
         The member does not respond on any endpoint, while the others have quorum. Clients of this member hang or must fail over. First step:
         {{- if eq $value 3.0 }} check the expiry, names and CA of the server and client certificates.
         {{- else if eq $value 4.0 }} etcd is probably hung, or is starting and waiting for quorum or a snapshot; check the member's log.
         {{- else if eq $value 14.0 }} renew the certificate in --peer-cert-file; with kubeadm, run `kubeadm certs renew etcd-peer`.
+        {{- else if eq $value 33.0 }} check DNS on etcd-warden's host with `getent hosts NAME`; the name of a container or pod resolves only while it runs.
+        {{- else if eq $value 34.0 }} check the firewalls and routes between etcd-warden's host and the client port, and etcd's --listen-client-urls.
+        {{- else if eq $value 35.0 }} check the expiry and CA of the certificate in tls.cert_file, and renew it.
+        {{- else if eq $value 36.0 }} check the load and swap on etcd-warden's host, and its limits on CPU, memory and open files.
         {{- else }} check that the host is up and etcd is running, then check its log and disk space.
         {{- end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
