@@ -102,9 +102,11 @@ TEST(TlsConnections, AreNotAllRenewedInOneScrape) {
   for (int port = 1; port <= 100; ++port) {
     // A channel connects only when it is used.
     const auto endpoint = *config::ParseEndpoint("https://127.0.0.1:" + std::to_string(port));
-    const Connection connection(endpoint, dialer.Dial(endpoint, Traffic::kAnswers), SteadyTime());
+    SystemResolver resolver(TestClock());
+    const Connection connection(endpoint, Traffic::kAnswers, false, dialer, resolver, TestClock());
+    const SteadyTime opened = TestClock().Steady();
     Seconds age{0};
-    while (age < Seconds(600) && !connection.IsOutdated(SteadyTime() + age)) age += Seconds(15);
+    while (age < Seconds(600) && !connection.IsOutdated(opened + age)) age += Seconds(15);
     ++renewals[age];
   }
   for (const auto& [age, count] : renewals) {
