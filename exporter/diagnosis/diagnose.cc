@@ -102,14 +102,34 @@ void CheckLoss(const Context& context) {
   }
 }
 
+// The daemon's own finding about a member that this command may have reached by another route.
+std::optional<Finding> FindDaemonBlindSpot(const Context& context, const MemberVerdict& member) {
+  const Evidence& evidence = context.evidence;
+  if (evidence.daemon_calls == nullptr || evidence.history == nullptr) return std::nullopt;
+  for (const Event& event : evidence.history->timeline.events) {
+    Finding finding = event.finding;
+    if (event.ended || !IsObserverCause(finding.cause) || finding.key() != member.key()) continue;
+    // The text starts with the member's name, which Append() adds again.
+    finding.found.erase(0, finding.member.size() + 1);
+    finding.found += " (reported by the daemon)";
+    return finding;
+  }
+  return std::nullopt;
+}
+
 // The daemon has its own credentials and sandbox, so it can fail where a command succeeds.
 void CheckDaemonAccess(const Context& context) {
   const bool reaches_none = std::ranges::all_of(context.members, [](const ObservedMember& each) {
     return each.daemon_call != nullptr || !each.member.answers;
   });
   for (const ObservedMember& observed : context.members) {
-    if (observed.daemon_call == nullptr || !observed.member.works() || !observed.member.status)
+    const MemberVerdict& member = observed.member;
+    if (!member.works() || !member.status || member.blind_spot != Cause::kNone) continue;
+    if (std::optional<Finding> reported = FindDaemonBlindSpot(context, member)) {
+      Append(context, observed, *std::move(reported), /*is_fault=*/false);
       continue;
+    }
+    if (observed.daemon_call == nullptr) continue;
     // The member itself works, so this is never its fault.
     Append(context, observed,
            {.cause = Cause::kNoConnection,
