@@ -43,7 +43,7 @@ def _let_daemon_read(world: World) -> None:
 
 
 def firewall_drops_new_connections(world: World) -> Iterator[None]:
-    match = f"tcp dport {PORT} tcp flags & (syn | ack) == syn"
+    match = f"oifname eth0 tcp dport {PORT} tcp flags & (syn | ack) == syn"
     with dropped((world.wardens[0].machine, match), hook="output"):
         for _ in range(8):
             _let_daemon_read(world)
