@@ -172,6 +172,7 @@ void AddDestinations(Cluster& cluster, const BackupFacts& facts) {
   for (const offsite::DestinationSubject& each : facts.destinations) {
     if (std::string shortfall = FindShortfall(each, facts); !shortfall.empty()) {
       AddFinding(cluster, Severity::kWarning, std::move(shortfall), "EtcdDestinationIncomplete");
+      cluster.findings.back().destination = each.name;
     }
     if (!each.state.last_attempt || each.state.up()) continue;
     AddFinding(cluster, Severity::kWarning,
@@ -231,6 +232,7 @@ void AddArchive(Cluster& cluster, const BackupFacts& facts) {
     AddFinding(cluster, Severity::kWarning,
                "copies of the continuous archive to " + name + " are failing: " + copied.error,
                "EtcdArchiveCopyFailing");
+    cluster.findings.back().destination = name;
   }
 }
 
