@@ -17,7 +17,11 @@ inline std::string NodeToolsDirectory() {
   return GetVariable("ETCD_WARDEN_NODE_TOOLS");
 }
 
-// The launcher in that directory sets these to its own path: the first because it is not in PATH,
+// In such a pod and in the launcher on its node, how a user runs this binary in the pod, such as
+// "kubectl -n etcd-warden exec deployment/etcd-warden -- etcd-warden". Empty elsewhere.
+inline constexpr const char* kPodCommandVariable = "ETCD_WARDEN_POD_COMMAND";
+
+// The launcher on the node sets these to its own path: the first because it is not in PATH,
 // and the second if the binary cannot start without the libraries that the launcher supplies.
 inline constexpr const char* kCommandVariable = "ETCD_WARDEN_COMMAND";
 inline constexpr const char* kLauncherVariable = "ETCD_WARDEN_LAUNCHER";

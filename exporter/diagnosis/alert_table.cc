@@ -5,6 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "exporter/base/deployment.h"
+#include "exporter/base/shell_word.h"
+
 namespace warden::diagnosis {
 namespace {
 
@@ -114,6 +117,28 @@ void AddClusterFlag(const std::string& cluster, std::vector<std::string>& argume
   if (arguments.back() == "--cluster") arguments.push_back(cluster);
 }
 
+std::string FormatWith(std::string binary, const Invocation& invocation) {
+  if (!invocation.command.empty()) binary += " " + invocation.command;
+  for (const std::string& argument : invocation.arguments) binary += " " + ShellWord(argument);
+  return binary;
+}
+
+// A pod cannot repair a member.
+bool NeedsHost(const Invocation& invocation) {
+  return invocation.needs_root || invocation.runs_elsewhere || invocation.command == "recover" ||
+         invocation.command == "member replace";
+}
+
+std::string FormatForNode(const std::string& tools, Invocation invocation) {
+  // The node has no configuration for `doctor` to check.
+  if (invocation.command == "doctor") invocation.command = "status";
+  // The script of this name also knows the off-site storage.
+  const bool is_recover = invocation.command == "recover";
+  if (is_recover) invocation.command.clear();
+  return FormatWith("sudo " + ShellWord(tools + (is_recover ? "/recover" : "/etcd-warden")),
+                    invocation);
+}
+
 }  // namespace
 
 std::span<const AlertDefinition> AlertTable() {
@@ -150,10 +175,16 @@ std::string FormatFirstStep(const Finding& finding, const std::string& cluster) 
   Remedy step = finding.advice;
   const AlertDefinition* kind = FindAlertDefinition(finding.alert);
   if (step.empty() && kind != nullptr) step = ToRemedy(kind->first_step);
+  const std::string in_pod = GetVariable(kPodCommandVariable);
+  const std::string tools = NodeToolsDirectory();
   return step.Format([&](Invocation invocation) {
+    // `kubectl exec` fails while the API server's own etcd is down.
+    if (!tools.empty() && (NeedsHost(invocation) || ReportsClusterDown(finding.alert)))
+      return FormatForNode(tools, std::move(invocation));
     if (!cluster.empty() && !invocation.runs_elsewhere)
       AddClusterFlag(cluster, invocation.arguments);
-    return FormatInvocation(invocation);
+    if (in_pod.empty() || NeedsHost(invocation)) return FormatInvocation(invocation);
+    return FormatWith(in_pod, invocation);
   });
 }
 

@@ -55,7 +55,8 @@ Seconds DefaultDelay(const AlertDefinition& kind, bool is_critical);
 // Whether detecting the problem takes minutes of samples or a background check.
 bool NeedsHistory(const AlertDefinition& kind);
 // Returns the finding's advice, or else the first step of its alert. The commands select `cluster`,
-// so that they can be pasted on a host with several clusters.
+// so that they can be pasted on a host with several clusters. In a pod of the Helm chart, they use
+// `kubectl exec` or the tools on the node.
 std::string FormatFirstStep(const Finding& finding, const std::string& cluster);
 
 }  // namespace warden::diagnosis

@@ -191,6 +191,8 @@ Status InstallLaunchers(Files& files, const NodeToolsOptions& options, const Fil
   std::string body = fmt::format(". {}\nexport PATH={}:\"$PATH\"\nexport {}={}\n",
                                  ShellWord((options.directory / "settings").string()),
                                  ShellWord(bin.string()), kCommandVariable, quoted);
+  if (const std::string in_pod = GetVariable(kPodCommandVariable); !in_pod.empty())
+    body += fmt::format("export {}={}\n", kPodCommandVariable, ShellWord(in_pod));
   if (!is_static) body += fmt::format("export {}={}\n", kLauncherVariable, quoted);
   body += fmt::format("exec {} \"$@\"\n", ShellWord((bin / kWardenTool).string()));
   WARDEN_RETURN_IF_ERROR(UpdateNodeScript(files, launcher, body));

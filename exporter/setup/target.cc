@@ -44,9 +44,12 @@ Status ExplainUnusableConfig(const Status& failure) {
 
 Status MissingConfigError() {
   if (!GetVariable(kCommandVariable).empty()) {
+    // The launcher of an older pod does not know the command.
+    const Remedy in_pod = GetVariable(kPodCommandVariable).empty()
+                              ? Remedy("run it there with `kubectl exec`")
+                              : Remedy("run ", {.command = kThisCommandInPod});
     return {Code::kInvalidArgument, "this command needs the configuration of the etcd-warden pod",
-            "run it there with `kubectl exec`, or read off-site backups with --destination and "
-            "--key-file"};
+            in_pod.Then(", or read off-site backups with --destination and --key-file")};
   }
   return {Code::kInvalidArgument,
           "--config.file is required, because this host has no configuration",

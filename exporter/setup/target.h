@@ -94,5 +94,7 @@ Result<const config::ClusterConfig*> ChooseCluster(const config::Config& config,
 Status ExplainUnusableConfig(const Status& failure);
 // The error of a command that needs a configuration file and has none.
 Status MissingConfigError();
+// In the remedy of that error. Only the CLI knows the running command, and replaces this with it.
+inline constexpr const char* kThisCommandInPod = "COMMAND";
 
 }  // namespace warden::setup

@@ -21,6 +21,7 @@ from support import (
     run,
     tool,
     values,
+    without_kubectl,
 )
 
 # The selector of etcd's own mixin, which etcd's manifests and kube-prometheus ship.
@@ -140,7 +141,20 @@ class Rules(unittest.TestCase):
 
     def test_they_are_those_of_this_repository(self) -> None:
         rule = one(rendered(values("default"), "prometheusRule.enabled=true"), "PrometheusRule")
-        self.assertEqual(self.groups, rule["spec"]["groups"])
+        self.assertEqual(self.groups, without_kubectl(rule["spec"]["groups"]))
+
+    def test_their_commands_run_in_the_pod_unless_it_may_be_gone(self) -> None:
+        objects = rendered(ROOT / "deploy/kubernetes/values.yaml", "prometheusRule.enabled=true")
+        texts = {
+            rule["alert"]: rule["annotations"]["description"]
+            for group in rule_object(objects)["spec"]["groups"]
+            for rule in group["rules"]
+            if "alert" in rule
+        }
+        metadata = one(objects, "Deployment")["metadata"]
+        in_pod = f"kubectl -n {metadata['namespace']} exec deployment/{metadata['name']} --"
+        self.assertIn(f"`{in_pod} etcd-warden backup take --cluster ", texts["EtcdBackupTooOld"])
+        self.assertIn("`sudo /opt/etcd-warden/etcd-warden status`", texts["EtcdWardenDown"])
 
     def test_prometheus_takes_them(self) -> None:
         rule = rule_object(rendered(values("monitored")))

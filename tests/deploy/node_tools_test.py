@@ -67,6 +67,19 @@ class NodeTools(unittest.TestCase):
         self.assertNotEqual(0, done.returncode)
         self.assertRegex("\n".join(server.requests), r"/bucket.*prod.*/far-1/", done.stderr)
 
+    def test_a_command_that_needs_the_pod_is_repeated_with_kubectl(self) -> None:
+        in_pod = "kubectl -n warden exec deployment/warden -- etcd-warden"
+        self.assertEqual(0, self.install(ETCD_WARDEN_POD_COMMAND=in_pod).returncode)
+        for command in (
+            "status --cluster prod",
+            "backup take --cluster prod",
+            "backup show latest --cluster prod",
+            "defragment --dry-run --compact-after 5s --cluster prod",
+        ):
+            done = self.run_with({}, self.node / "etcd-warden", *command.split())
+            self.assertEqual(2, done.returncode, done.stderr)
+            self.assertIn(f"`{in_pod} {command}`", done.stderr)
+
     def test_a_restart_writes_nothing_and_an_upgrade_removes_only_the_old_tools(self) -> None:
         self.assertEqual(0, self.install().returncode)
         [old] = self.node.glob("tools-*")

@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from support import BINARY, ROOT, load, load_all, one, run, template, values
+from support import BINARY, ROOT, load, load_all, one, run, template, values, without_kubectl
 
 ALERTS = {
     "EtcdCertificateExpiring": {
@@ -94,7 +94,8 @@ class RuleOverrides(unittest.TestCase):
                     alerts=ALERTS,
                 )
                 spec = one(load_all(self.output(chart)), "PrometheusRule")["spec"]
-                self.assert_same_rules(load(self.output(command)), spec)
+                groups = without_kubectl(spec["groups"])
+                self.assert_same_rules(load(self.output(command)), {"groups": groups})
                 self.output(run("promtool", "check", "rules", self.write("rules.yml", spec)))
 
     def test_a_fixed_label_in_the_chart_is_not_a_site_label(self):

@@ -2,6 +2,7 @@
 
 import functools
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -106,6 +107,14 @@ def one(objects: Sequence[Object], kind: str) -> Object:
     if len(found) != 1:
         raise AssertionError(f"{len(found)} objects of the kind {kind}")
     return found[0]
+
+
+def without_kubectl(groups: list[Object]) -> list[Object]:
+    """Undoes the chart's edit of the commands in the alerts' descriptions."""
+    for rule in (rule for group in groups for rule in group["rules"] if "alert" in rule):
+        text = rule["annotations"]["description"]
+        rule["annotations"]["description"] = re.sub(r"`kubectl -n \S+ exec \S+ -- ", "`", text)
+    return groups
 
 
 def pod_specs(objects: Sequence[Object]) -> Iterator[Object]:

@@ -3,9 +3,12 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "exporter/base/deployment.h"
 #include "exporter/base/environment.h"
+#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/config/destinations.h"
 #include "exporter/setup/destination.h"
@@ -181,10 +184,35 @@ struct TargetCopier {
   }
 };
 
+// The pod has its own connection to etcd, so this leaves out the flags that can hold a password.
+std::string RepeatInPod(const CLI::App& running) {
+  std::vector<std::string> words;
+  for (const CLI::App* app = &running; app->get_parent() != nullptr; app = app->get_parent())
+    words.insert(words.begin(), app->get_name());
+  std::set<const CLI::Option*> seen;
+  for (const CLI::Option* option : running.parse_order()) {
+    const std::string name = option->get_name();
+    const bool is_login = name == "--user" || name == "--password" || name == "--endpoints";
+    if (is_login || !seen.insert(option).second) continue;
+    const bool is_switch = option->get_items_expected_max() == 0;
+    for (const std::string& value : option->results()) {
+      if (!option->nonpositional()) {
+        words.push_back(ShellWord(value));
+      } else if (is_switch) {
+        words.push_back(value == "true" ? name : name + "=" + ShellWord(value));
+      } else {
+        words.push_back(name + " " + ShellWord(value));
+      }
+    }
+  }
+  return GetVariable(kPodCommandVariable) + " " + Join(words, " ");
+}
+
 }  // namespace
 
 CommandPrinter MakeCommandPrinter(const CLI::App& root, const CLI::App& running) {
   return [&root, &running](Invocation invocation) {
+    if (invocation.command == setup::kThisCommandInPod) return RepeatInPod(running);
     const CLI::App* suggested = &root;
     for (const std::string_view word : Split(invocation.command, ' ')) {
       const auto found = suggested->get_subcommands(

@@ -54,5 +54,26 @@ TEST(FormatFirstStep, SelectsTheClusterOnce) {
   EXPECT_EQ(format({.command = "status", .runs_elsewhere = true}), "`etcd-warden status`");
 }
 
+// NOLINTBEGIN(concurrency-mt-unsafe): this test starts no threads
+TEST(FormatFirstStep, InTheChartUsesThePodUnlessTheApiServerMayBeDown) {
+  setenv("ETCD_WARDEN_POD_COMMAND", "kubectl exec pod -- etcd-warden", 1);
+  const auto format = [](const char* alert, const Invocation& invocation) {
+    return FormatFirstStep({.advice = Remedy("", invocation), .alert = alert}, "edge");
+  };
+  EXPECT_EQ(format("EtcdQuorumLost", {"status"}),
+            "`kubectl exec pod -- etcd-warden status --cluster edge`");
+  EXPECT_EQ(format("EtcdQuorumLost", {"recover"}), "`etcd-warden recover --cluster edge`");
+
+  setenv("ETCD_WARDEN_NODE_TOOLS", "/opt/tools", 1);
+  EXPECT_EQ(format("EtcdAlarmNoSpace", {"defragment", {"--dry-run"}}),
+            "`kubectl exec pod -- etcd-warden defragment --dry-run --cluster edge`");
+  EXPECT_EQ(format("EtcdQuorumLost", {"status"}), "`sudo /opt/tools/etcd-warden status`");
+  EXPECT_EQ(format("EtcdDataLost", {"recover", {"--dry-run"}}),
+            "`sudo /opt/tools/recover --dry-run`");
+  unsetenv("ETCD_WARDEN_POD_COMMAND");
+  unsetenv("ETCD_WARDEN_NODE_TOOLS");
+}
+// NOLINTEND(concurrency-mt-unsafe)
+
 }  // namespace
 }  // namespace warden::diagnosis

@@ -23,6 +23,9 @@
   {{- with include "etcd-warden.nodeTools" . }}
   {{- $env = append $env (dict "name" "ETCD_WARDEN_NODE_TOOLS" "value" .) }}
   {{- end }}
+  {{- with include "etcd-warden.podCommand" . }}
+  {{- $env = append $env (dict "name" "ETCD_WARDEN_POD_COMMAND" "value" .) }}
+  {{- end }}
   {{- with $env }}
   env: {{- toYaml . | nindent 4 }}
   {{- end }}

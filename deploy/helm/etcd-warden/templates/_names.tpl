@@ -60,6 +60,13 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- if has .Values.mode (list "deployment" "statefulset") }}true{{ end }}
 {{- end }}
 
+{{- /* How a user runs etcd-warden in this release's pod, or nothing. */}}
+{{- define "etcd-warden.podCommand" -}}
+{{- if include "etcd-warden.runsPods" . -}}
+kubectl -n {{ .Release.Namespace }} exec {{ .Values.mode }}/{{ include "etcd-warden.fullname" . }} -- etcd-warden
+{{- end }}
+{{- end }}
+
 {{- /* "true" for the defaults of a new installation. They need a value, because `helm template` cannot tell an
 installation from an upgrade, and some of them keep fewer backups. */}}
 {{- define "etcd-warden.newDefaults" -}}

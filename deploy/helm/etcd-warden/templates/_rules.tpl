@@ -42,6 +42,22 @@
 {{- $text | replace $old $new | replace (include "etcd-warden.defaultReplicaLabels" $root) (include "etcd-warden.replicaLabels" $root) }}
 {{- end }}
 
+{{- /* (list $ rule): rewrites the commands in the alert's description, so that they can be pasted. */}}
+{{- define "etcd-warden.editCommands" }}
+{{- $root := first . }}
+{{- $rule := last . }}
+{{- $text := $rule.annotations.description }}
+{{- /* `kubectl exec` may fail during these, because the pod or the API server is down. */}}
+{{- if has $rule.alert (list "EtcdClusterUnreachable" "EtcdNoLeader" "EtcdQuorumLost" "EtcdWardenDown") }}
+  {{- with include "etcd-warden.nodeTools" $root }}
+    {{- $text = replace "`etcd-warden status`" (printf "`sudo %s/etcd-warden status`" .) $text }}
+  {{- end }}
+{{- else }}
+  {{- with include "etcd-warden.podCommand" $root }}{{ $text = replace "`etcd-warden " (printf "`%s " .) $text }}{{ end }}
+{{- end }}
+{{- $_ := set $rule.annotations "description" $text }}
+{{- end }}
+
 {{- /* Edits .stages in place. `for` and `severity` apply to the last one, labels and annotations to all. */}}
 {{- define "etcd-warden.editStages" }}
 {{- $rule := last .stages }}

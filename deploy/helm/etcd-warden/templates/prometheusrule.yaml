@@ -9,6 +9,7 @@
 {{- range $groups }}{{ $all = concat $all .rules }}{{ end }}
 {{- range $all }}
 {{- if .alert }}{{ $_ := set . "labels" (merge (dict) $labels .labels) }}{{ end }}
+{{- if .alert }}{{ include "etcd-warden.editCommands" (list $ .) }}{{ end }}
 {{- if and .alert $.Values.prometheusRule.runbookURL }}
 {{- $_ := set .annotations "runbook_url" (replace "%s" .alert $.Values.prometheusRule.runbookURL) }}
 {{- end }}
