@@ -52,6 +52,7 @@ class Activity {
   Status TakeInventory(const Base& base, const History& history, const std::stop_token& stop)
       WARDEN_EXCLUDES(mutex_);
 
+  const std::vector<std::string>& named_prefixes() const { return named_prefixes_; }
   CountsByResource Totals() const WARDEN_EXCLUDES(mutex_);
   RecentChanges Recent() const WARDEN_EXCLUDES(mutex_);
   std::vector<deletions::DeletionIncident> Incidents() const WARDEN_EXCLUDES(mutex_);

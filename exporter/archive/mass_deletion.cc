@@ -3,10 +3,15 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <functional>
+#include <map>
+#include <utility>
 
 #include "exporter/backup/changes.h"
 #include "exporter/backup/summary_cache.h"
+#include "exporter/base/text.h"
 #include "exporter/disk/heavy_job.h"
+#include "exporter/kubernetes/resource.h"
 
 namespace warden::archive {
 namespace {
@@ -19,12 +24,12 @@ bool IsWipedOut(const deletions::DeletedResource& resource, std::uint64_t keys_m
   constexpr double kNearlyAll = 0.75;
   const std::uint64_t least = keys_min / (resource.has_namespaces ? 5 : 30);
   return resource.share().value_or(0) >= kNearlyAll &&
-         resource.keys >= std::max<std::uint64_t>(least, 3);
+         resource.keys - resource.new_keys >= std::max<std::uint64_t>(least, 3);
 }
 
 bool IsLarge(const deletions::DeletionIncident& incident, std::uint64_t keys_min) {
   if (keys_min == 0 || incident.is_routine || incident.is_turnover()) return false;
-  return incident.keys >= keys_min ||
+  return incident.keys - incident.CountNewKeys() >= keys_min ||
          std::ranges::any_of(incident.resources,
                              [&](const auto& each) { return IsWipedOut(each.second, keys_min); });
 }
@@ -104,6 +109,30 @@ std::vector<deletions::DeletionIncident> FindMassDeletions(
   return found;
 }
 
+std::string DescribeForMetrics(const deletions::DeletionIncident& incident,
+                               const std::vector<std::string>& named_prefixes) {
+  constexpr std::size_t kNamesShown = 3;
+  std::map<std::string, std::uint64_t> by_name;
+  for (const auto& [prefix, resource] : incident.resources)
+    by_name[kubernetes::PublicNameOf(prefix, named_prefixes)] += resource.keys;
+  by_name.erase(std::string(kubernetes::kOtherKeys));
+  const std::string total = Count(incident.keys, "key");
+  if (by_name.empty()) return total + " outside of `backup.named_prefixes`";
+
+  std::vector<std::pair<std::string, std::uint64_t>> largest(by_name.begin(), by_name.end());
+  std::ranges::stable_sort(largest, std::greater(), [](const auto& each) { return each.second; });
+  largest.resize(std::min(largest.size(), kNamesShown));
+  std::vector<std::string> parts;
+  std::uint64_t others = incident.keys;
+  for (const auto& [name, keys] : largest) {
+    parts.push_back(fmt::format("{} in {}", keys, name));
+    others -= keys;
+  }
+  if (others == 0 && largest.size() == 1) return total + " in " + largest.front().first;
+  if (others > 0) parts.push_back(fmt::format("{} elsewhere", others));
+  return total + " (" + Join(parts, ", ") + ")";
+}
+
 Result<std::string> KeepStateBefore(const deletions::DeletionIncident& incident,
                                     const Files::Path& catalogue, const ArchiveReader& archive,
                                     const std::vector<backup::Manifest>& backups,
@@ -170,9 +199,10 @@ Result<bool> PinBeforeDropInKeys(Files& files, const Files::Path& catalogue,
   return true;
 }
 
-std::optional<MassDeletion> NewestMassDeletion(std::optional<MassDeletion> noticed,
+std::optional<MassDeletion> NewestMassDeletion(const std::vector<MassDeletion>& noticed,
                                                const backup::Summary* backups) {
-  std::optional<MassDeletion> newest = std::move(noticed);
+  std::optional<MassDeletion> newest;
+  if (!noticed.empty()) newest = noticed.back();
   // A manifest has whole milliseconds.
   if (newest) newest->time = std::chrono::floor<Milliseconds>(newest->time);
   if (backups == nullptr) return newest;

@@ -17,8 +17,14 @@ namespace warden::archive {
 // Returns the incidents that deleted at least `keys_min` keys or nearly all objects of a resource.
 // A `keys_min` of 0 disables detection. An incident is ignored if three similar ones occurred in
 // the preceding day, so an hourly cleanup job is only reported for its first three runs.
+// Keys that were created minutes earlier, as by a benchmark, do not count.
 std::vector<deletions::DeletionIncident> FindMassDeletions(
     const std::vector<deletions::DeletionIncident>& incidents, std::uint64_t keys_min);
+
+// Returns a text such as "214 keys (120 in pods, 94 in secrets)". Key names can be sensitive, so
+// like all metrics, it mentions only Kubernetes resources and `named_prefixes`.
+std::string DescribeForMetrics(const deletions::DeletionIncident& incident,
+                               const std::vector<std::string>& named_prefixes);
 
 // Assembles and pins the state just before the incident, and returns the backup's ID. Returns the
 // errors of FindMoment() and AssembleBackup(). If the state is unavailable or does not fit on disk,
@@ -42,7 +48,7 @@ Result<bool> PinBeforeDropInKeys(Files& files, const Files::Path& catalogue,
                                  const SeenChanges& seen, std::uint64_t keys_min);
 
 // Returns the newest mass deletion among `noticed` and the pins in `backups`, which may be null.
-std::optional<MassDeletion> NewestMassDeletion(std::optional<MassDeletion> noticed,
+std::optional<MassDeletion> NewestMassDeletion(const std::vector<MassDeletion>& noticed,
                                                const backup::Summary* backups);
 
 }  // namespace warden::archive

@@ -1,6 +1,7 @@
 #include "exporter/archive/render.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "exporter/metrics/labels.h"
 
@@ -40,6 +41,18 @@ void RenderChanges(metrics::Page& page, const std::string& cluster, const std::s
                static_cast<double>(counts.bytes), {own, resource});
 }
 
+void RenderDeletions(metrics::Page& page, const std::string& cluster,
+                     const ArchiveSubject& subject) {
+  std::vector<MassDeletion> deletions = subject.standing.mass_deletions;
+  // After a restart, only its pin records a deletion. The page drops a duplicate.
+  if (subject.mass_deletion) deletions.push_back(*subject.mass_deletion);
+  for (const MassDeletion& each : deletions) {
+    page.Gauge("archive_mass_deletion_began_timestamp_seconds",
+               "Start time of each recent mass deletion.", ToUnixSeconds(each.time),
+               {{metrics::kClusterLabel, cluster}, {"incident", each.incident}});
+  }
+}
+
 }  // namespace
 
 void Render(metrics::Page& page, const std::string& cluster, const ArchiveSubject& subject) {
@@ -57,6 +70,7 @@ void Render(metrics::Page& page, const std::string& cluster, const ArchiveSubjec
     page.Gauge("archive_mass_deletion_info", "ID of the latest mass deletion. Always 1.", 1,
                {label, {"incident", subject.mass_deletion->incident}});
   }
+  RenderDeletions(page, cluster, subject);
   gauge("archive_following", "1 while the archive is receiving changes.",
         standing.is_following ? 1 : 0);
   gauge("archive_covered_timestamp_seconds",

@@ -58,8 +58,13 @@ void StandingBoard::GrowSpan() {
 }
 
 void StandingBoard::NoteMassDeletion(MassDeletion deletion) {
+  constexpr std::size_t kDeletionsMax = 10;  // each one is an alert
   MutexLock lock(mutex_);
-  standing_.mass_deletion = std::move(deletion);
+  std::vector<MassDeletion>& all = standing_.mass_deletions;
+  std::erase_if(all, [&](const MassDeletion& each) { return each.incident == deletion.incident; });
+  const auto later = std::ranges::upper_bound(all, deletion.time, {}, &MassDeletion::time);
+  all.insert(later, std::move(deletion));
+  if (all.size() > kDeletionsMax) all.erase(all.begin());
 }
 
 void StandingBoard::SetKept(const Kept& kept) {

@@ -43,6 +43,7 @@ struct MassDeletion {
   WallTime time{};
   std::string incident = {};  // its id; empty: an earlier release has pinned the state
   std::string backup = {};    // has the state before it; empty: the state is not kept yet
+  std::string keys = {};      // see DescribeForMetrics(); empty if only a pin records the deletion
 };
 
 struct Standing {
@@ -51,7 +52,8 @@ struct Standing {
   std::string trouble;       // why it does not follow, one line; empty: it does, or has just begun
   std::int64_t newest = 0;   // of the cluster, as far as was asked; 0: unknown
   std::optional<Kept> kept;  // nullopt: nobody has looked yet
-  std::optional<MassDeletion> mass_deletion = {};  // the newest that this process has noticed
+  // The last few that this process has noticed, the oldest first.
+  std::vector<MassDeletion> mass_deletions = {};
 };
 
 // The newest time that can be restored.
@@ -81,6 +83,7 @@ class StandingBoard {
 
   void AddPulse(std::uint64_t cluster_id, const Pulse& pulse) WARDEN_EXCLUDES(mutex_);
   std::vector<Pulse> TakePulses() WARDEN_EXCLUDES(mutex_);
+  // Replaces an earlier note about the same incident, which may have grown since.
   void NoteMassDeletion(MassDeletion deletion) WARDEN_EXCLUDES(mutex_);
   void SetKept(const Kept& kept) WARDEN_EXCLUDES(mutex_);
 

@@ -74,17 +74,24 @@ void IncidentTracker::Add(const mvcc::Record& change, WallTime time) {
     if (change.is_tombstone) containers_.erase(std::string(change.key));
     return;
   }
+  // A restore creates a plain key again, but its data is as old as before.
+  bool is_old_data = false;
   if (const auto back = restored_keys_.extract(mvcc::HashOf(change.key))) {
     const auto incident = incidents_.find(back.mapped());
-    if (incident != incidents_.end()) ++incident->second.deleted_again;
+    if (incident != incidents_.end()) {
+      ++incident->second.deleted_again;
+      is_old_data = 2 * incident->second.CountNewKeys() < incident->second.keys;
+    }
   }
   // A deleted pod ends as failed, so only the facts from before the deletion count.
   KeyFacts known = change.is_tombstone ? before : facts;
   known.is_finished = before.revision == 0 ? facts.is_finished : before.is_finished;
-  pending_.push_back({.deletion = {std::string(change.key), revision_, known.is_encrypted},
-                      .facts = known,
-                      .objects = objects,
-                      .is_gone = change.is_tombstone});
+  pending_.push_back(
+      {.deletion = {std::string(change.key), revision_, known.is_encrypted},
+       .facts = known,
+       .objects = objects,
+       .is_new = !is_old_data && AgeAt(now_, known).value_or(kNewKeyAge) < kNewKeyAge,
+       .is_gone = change.is_tombstone});
 }
 
 void IncidentTracker::NoteWrite(const mvcc::Record& change, const KeyFacts& facts) {
@@ -338,6 +345,7 @@ void IncidentTracker::Join(std::uint64_t number, const Pending& each) {
     resource.has_namespaces = key && !key->name_space.empty();
     resource.before = each.objects;
   }
+  if (each.is_new) ++resource.new_keys;
   resource.age_weight += WeighAge(AgeAt(now_, each.facts));
   if (key && !key->Scope().empty()) AddName(key->Scope(), incident.namespaces);
   if (key && key->is_container()) {

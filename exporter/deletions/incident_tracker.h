@@ -62,6 +62,7 @@ class IncidentTracker {
     KeyFacts facts;
     std::optional<std::uint64_t> objects;  // of its resource
     bool is_replaceable = false;           // it has a living owner, and holds no data
+    bool is_new = false;                   // see kNewKeyAge
     bool is_gone = false;                  // otherwise its deletion has only begun
   };
   // For rule 4: the deletions of an incident that no other deletion has caused.

@@ -69,6 +69,12 @@ double DeletionIncident::MeanAgeWeight() const {
   return sum / static_cast<double>(std::max<std::uint64_t>(keys, 1));
 }
 
+std::uint64_t DeletionIncident::CountNewKeys() const {
+  std::uint64_t sum = 0;
+  for (const auto& each : resources) sum += each.second.new_keys;
+  return sum;
+}
+
 std::string DeletionIncident::Describe() const {
   std::string count = ", " + Count(keys, tenant.empty() ? "key" : "object");
   const bool is_usual = tenant.empty() || tenant == "/registry/" || tenant == "/kubernetes.io/";

@@ -26,6 +26,7 @@ struct DeletedResource {
   bool is_derived = false;  // controllers make such objects
   bool has_namespaces = false;
   std::uint64_t keys = 0;
+  std::uint64_t new_keys = 0;                // of the keys: they were created minutes earlier
   double age_weight = 0;                     // the sum of WeighAge
   std::optional<std::uint64_t> before = {};  // the objects that the resource had
 
@@ -64,6 +65,7 @@ struct DeletionIncident {
   // The sum of WeighAge. A key counts up to three times, as its whole resource is deleted.
   double Weight() const;
   double MeanAgeWeight() const;
+  std::uint64_t CountNewKeys() const;
   // "namespace shop, 214 objects"
   std::string Describe() const;
   // "routine", "still being deleted", "restored", "12 restored, 3 deleted again", or empty.

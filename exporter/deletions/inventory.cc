@@ -113,7 +113,7 @@ void Inventory::ForgetOldKeys(WallTime now) {
   std::erase_if(facts_, [&](const auto& each) {
     const KeyFacts& facts = each.second;
     return facts.folder == 0 && !facts.has_lease &&
-           now - facts.created.value_or(WallTime()) > kShortLife;
+           now - facts.created.value_or(WallTime()) > kNewKeyAge;
   });
 }
 

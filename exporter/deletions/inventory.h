@@ -71,5 +71,7 @@ class Inventory {
 
 // A key that lives for a shorter time can be part of a habit of the cluster.
 inline constexpr Seconds kShortLife{60};
+// Deleting keys this new is a cleanup, not an accident. `etcdctl check perf` writes for a minute.
+inline constexpr Seconds kNewKeyAge{300};
 
 }  // namespace warden::deletions

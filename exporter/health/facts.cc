@@ -241,7 +241,7 @@ BackupFacts GatherBackups(const Sources& sources, DiskFacts disk) {
                         ? sources.archiver->Subject()
                         : archive::ReadStoredSubject(backup, sources.files, sources.clock);
     facts.archive->mass_deletion = archive::NewestMassDeletion(
-        facts.archive->standing.mass_deletion, facts.catalogue.listing.get());
+        facts.archive->standing.mass_deletions, facts.catalogue.listing.get());
     for (offsite::DestinationSubject& each : facts.destinations)
       each.archived = facts.archive->copies[each.name].covered;
   }

@@ -113,10 +113,11 @@ class History(ArchiveTest):
             self.assertRegex(done.stderr, r"(?s) \d+ \w+ \d+\b.*backup verify")
 
     def test_a_mass_deletion_is_reported_kept_and_undone(self) -> None:
-        self.follow(named_prefixes=["/app/"])
         gateway = Gateway(self.etcd, self.etcd.members[0])
         self.addCleanup(gateway.close)
+        # Keys that the daemon has just seen being created would not count.
         gateway.txn([put(f"/app/{number}".encode(), b"old") for number in range(120)])
+        self.follow(named_prefixes=["/app/"])
         self.write("put", "/customer/PRIVATE", "PRIVATE")
         before = self.write("put", "/app/7", "good")
         expected = self.etcd.etcdctl("get", "--prefix", "/app/")
@@ -132,6 +133,7 @@ class History(ArchiveTest):
             120, page.value("archive_changes_total", operation="delete", resource="/app/")
         )
         self.assertEqual(1, page.value("archive_changes_total", operation="put", resource="other"))
+        self.assertIn('reason="120 keys in /app/"', request(self.warden.url + "/metrics").text)
         for path in ("/metrics", "/", "/api/v1/status"):
             self.assertNotIn("customer", request(self.warden.url + path).text)
         self.warden.stop()

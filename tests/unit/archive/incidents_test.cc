@@ -271,6 +271,37 @@ TEST_F(IncidentsTest, NamespacesOfBuildsBecomeUsualButExcuseNoOldNamespace) {
   EXPECT_TRUE(FindMassDeletions(tracker_.List(), 0).empty());
 }
 
+TEST_F(IncidentsTest, NewKeysAreNoAccidentUnlessARestoreCreatedThem) {
+  const auto write = [&](const std::string& prefix) {
+    for (int i = 0; i < 200; ++i) Put(prefix + std::to_string(i), "plain");
+  };
+  write("/app/");
+  Age();
+  write("/benchmark/");
+  now_ += Seconds(240);
+  Put("/other", "plain");  // makes the inventory forget what is old
+  Delete("/benchmark/", 200);
+  EXPECT_EQ(Alerts(), KeyCounts());
+
+  now_ += Seconds(60);
+  Delete("/app/", 200);
+  now_ += Seconds(60);
+  write("/app/");
+  now_ += Seconds(60);
+  Delete("/app/", 150);
+  EXPECT_EQ(Alerts(), (KeyCounts{200, 150}));
+}
+
+TEST(DescribeForMetrics, NamesOnlyResourcesAndTheNamedPrefixes) {
+  deletions::DeletionIncident incident{
+      .id = "", .keys = 30, .resources = {{"/customer/", {.name = "", .keys = 30}}}};
+  EXPECT_EQ(DescribeForMetrics(incident, {}), "30 keys outside of `backup.named_prefixes`");
+  EXPECT_EQ(DescribeForMetrics(incident, {"/customer/"}), "30 keys in /customer/");
+  incident.resources["/registry/secrets/"].keys = 70;
+  incident.keys = 100;
+  EXPECT_EQ(DescribeForMetrics(incident, {}), "100 keys (70 in secrets, 30 elsewhere)");
+}
+
 TEST_F(IncidentsTest, AQueueIsNoMassDeletionButItsLossIs) {
   PutMany("/queue/", 2'000);
   Age();
