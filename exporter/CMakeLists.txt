@@ -177,7 +177,7 @@ warden_module(collector
   LAYER observation
   USES base config diagnosis etcd metrics
   SOURCES budget.cc certificates.cc cluster.cc findings.cc hashkv.cc incidents.cc members.cc monitor.cc observer.cc
-          problems.cc reachability.cc render.cc)
+          problem_text.cc problems.cc reachability.cc render.cc)
 
 warden_module(snapshot
   LAYER stores

@@ -20,6 +20,7 @@
 #include "exporter/collector/hashkv.h"
 #include "exporter/collector/monitor.h"
 #include "exporter/collector/observer.h"
+#include "exporter/collector/problem_text.h"
 #include "exporter/config/config.h"
 #include "exporter/drill/history.h"
 #include "exporter/drill/worker.h"
@@ -65,6 +66,7 @@ struct ClusterRuntime {
   const std::shared_ptr<drill::DrillWorker> drills;
   const std::unique_ptr<drill::DrillHistory> drill_history;  // null without a backup section
   EndpointLog endpoint_log;
+  mutable collector::ProblemTextCache problem_texts;
   const std::unique_ptr<health::DiskReader> disk;  // null without a backup section
   host_files::Keeper files_keeper;
   Background key_check;      // see health/key_record.h

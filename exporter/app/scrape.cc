@@ -126,6 +126,7 @@ collector::Subject RenderCluster(metrics::Page& page, Runtime& runtime, ClusterR
   facts.subject.shared = observed.shared;
   facts.subject.observed_for = cluster.monitor->ObservedFor();
   facts.subject.has_message_labels = runtime.config()->scrape.message_labels;
+  facts.subject.texts = &cluster.problem_texts;
   cluster.endpoint_log.Note(view, runtime.env());
   collector::Render(page, facts.subject);
   cluster.maintenance->Follow(view);
@@ -154,7 +155,7 @@ std::optional<SavedState> RenderBackups(metrics::Page& page, const Env& env,
   drill::RenderDrills(
       page, {.cluster = catalogue.cluster, .plan = facts.drill_plan, .now = catalogue.now},
       *facts.drills);
-  health::RenderBackupProblems(page, facts, cluster.monitor->incidents());
+  health::RenderBackupProblems(page, facts, cluster.monitor->incidents(), cluster.problem_texts);
   if (!catalogue.listing) return std::nullopt;
   const std::optional<backup::Manifest>& newest = catalogue.listing->newest_good;
   if (!newest || !newest->revision) return std::nullopt;

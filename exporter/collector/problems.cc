@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 #include <vector>
 
 #include "exporter/base/text.h"
+#include "exporter/base/wording.h"
 #include "exporter/diagnosis/alert_table.h"
 #include "exporter/diagnosis/cause_table.h"
 #include "exporter/metrics/labels.h"
@@ -55,6 +57,53 @@ Problem ToProblem(const Finding& finding, WallTime now) {
                   .is_confirmed = !finding.since || now - *finding.since > kTransientFindingMax};
   if (finding.alert == "EtcdCheckDisabled") problem.cause = CauseName(finding.cause);
   return problem;
+}
+
+// The members that an outage is about. Those that still respond usually just lack the others.
+std::string ListFailedMembers(const diagnosis::Verdict& verdict) {
+  for (const std::string_view alert : {"EtcdMemberUnreachable", "EtcdMemberNotWorking"}) {
+    std::vector<std::string> names;
+    for (const Finding& finding : verdict.findings) {
+      if (finding.alert == alert && std::ranges::count(names, finding.member) == 0)
+        names.push_back(finding.member);
+    }
+    std::ranges::sort(names, ComesBefore);
+    if (!names.empty()) return Join(names, ", ");
+  }
+  return "";
+}
+
+std::string DescribeReason(const diagnosis::AlertCandidate& alert,
+                           const diagnosis::Verdict& verdict) {
+  const auto causes = diagnosis::CauseTable();
+  const auto entry = std::ranges::find(causes, alert.likely_cause, &diagnosis::CauseEntry::cause);
+  std::string words = entry == causes.end() ? "" : entry->words;
+  const std::string members =
+      diagnosis::ReportsClusterDown(alert.alert) ? ListFailedMembers(verdict) : "";
+  if (members.empty()) return words;
+  return (words.empty() ? "reads fail" : words) + " (" + members + ")";
+}
+
+ProblemText ToProblemText(const diagnosis::AlertCandidate& alert,
+                          const diagnosis::Incident& incident, const diagnosis::Verdict& verdict) {
+  const diagnosis::AlertMessage& message = alert.message;
+  std::string finding = message.summary;
+  // Alertmanager can still send an alert that is being held, for example when a silence ends.
+  if (alert.has_cleared) finding += alert.is_flapping ? " (cleared, but flapping)" : " (cleared)";
+  finding += message.evidence.empty() ? "." : ". " + message.evidence;
+  const std::string began = Absolute(std::chrono::floor<Seconds>(incident.began));
+  return {.cause = alert.likely_cause,
+          .reason = DescribeReason(alert, verdict),
+          .finding = std::move(finding),
+          .effect = "The incident began at " + began + ". " + message.effect,
+          .first_step = message.first_step + "."};
+}
+
+ProblemText ToProblemText(const Finding& finding, const std::string& cluster) {
+  const std::string step = diagnosis::FormatFirstStep(finding, cluster);
+  return {.cause = finding.cause,
+          .finding = finding.found + ".",
+          .first_step = step.empty() ? "" : step + "."};
 }
 
 // A replica must not overrule its own report, or one good scrape would resolve a flapping fault.
@@ -108,6 +157,36 @@ void RenderProblem(metrics::Page& page, const std::string& cluster, const Proble
               BasisLabel(problem.needs_history)});
 }
 
+void RenderProblemText(metrics::Page& page, const std::string& cluster, const Problem& problem,
+                       ProblemText text, ProblemTextCache* cache, WallTime now) {
+  if (cache != nullptr) {
+    const std::string key = Join({problem.alert, FormatId(problem.member_id), problem.member,
+                                  problem.cause, problem.destination, problem.incident},
+                                 "\n");
+    text = cache->Get(key, std::move(text), now);
+  }
+  const LabelPair finding = SplitIntoLabels(text.finding);
+  const LabelPair step = SplitIntoLabels(text.first_step);
+  // A rule matches on all labels of its alert, so those of etcdwarden_problem must be repeated.
+  page.Gauge("problem_info", "Describes a problem, for the annotations of its alert. Always 1.", 1,
+             {{metrics::kClusterLabel, cluster},
+              {"alert", problem.alert},
+              {"severity", problem.severity},
+              OptionalMemberLabel(problem.member_id),
+              {"member", problem.member},
+              {"address", problem.address},
+              {"cause", problem.cause.empty() ? std::string(CauseName(text.cause)) : problem.cause},
+              {"peer", problem.peer},
+              {"destination", problem.destination},
+              {"incident", problem.incident},
+              {"reason", SplitIntoLabels(text.reason).start},
+              {"finding", finding.start},
+              {"finding_rest", finding.rest},
+              {"effect", SplitIntoLabels(text.effect).start},
+              {"step", step.start},
+              {"step_rest", step.rest}});
+}
+
 void RenderSuppressed(metrics::Page& page, const std::string& cluster,
                       const diagnosis::AlertNames& alerts) {
   for (const std::string_view alert : alerts) {
@@ -127,13 +206,19 @@ void RenderProblems(metrics::Page& page, const Subject& subject) {
   std::vector<Problem> problems;
   for (const diagnosis::Incident& incident : subject.incidents) {
     for (const diagnosis::AlertCandidate& each : incident.alerts) {
-      if (each.reported_since) problems.push_back(ToProblem(each));
+      if (!each.reported_since) continue;
+      problems.push_back(ToProblem(each));
+      // The incident log already limits how often its messages change.
+      RenderProblemText(page, subject.cluster, problems.back(),
+                        ToProblemText(each, incident, subject.verdict), /*cache=*/nullptr, now);
     }
   }
   for (const Finding& finding : subject.verdict.findings) {
     const bool is_standalone = std::ranges::count(kStandaloneAlerts, finding.alert) > 0;
-    if (is_standalone && !suppressed.contains(finding.alert))
-      problems.push_back(ToProblem(finding, now));
+    if (!is_standalone || suppressed.contains(finding.alert)) continue;
+    problems.push_back(ToProblem(finding, now));
+    RenderProblemText(page, subject.cluster, problems.back(),
+                      ToProblemText(finding, subject.cluster), subject.texts, now);
   }
 
   for (const Problem& problem : problems) RenderProblem(page, subject.cluster, problem);

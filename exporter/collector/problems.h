@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "exporter/collector/problem_text.h"
 #include "exporter/collector/subject.h"
 #include "exporter/diagnosis/reporting.h"
 #include "exporter/metrics/page.h"
@@ -22,6 +23,7 @@ struct Problem {
   std::string cause = {};
   std::string peer = {};
   std::string destination = {};
+  std::string incident = {};  // of a mass deletion, which has only a text
 
   Cause likely_cause = Cause::kNone;  // the value, which may change
   bool is_confirmed = true;           // the rules keep it while the daemon is away
@@ -29,6 +31,9 @@ struct Problem {
 };
 
 void RenderProblem(metrics::Page& page, const std::string& cluster, const Problem& problem);
+// Also for problems that the rules detect themselves. `cache` may be null.
+void RenderProblemText(metrics::Page& page, const std::string& cluster, const Problem& problem,
+                       ProblemText text, ProblemTextCache* cache, WallTime now);
 // For the rules that compare metrics with a threshold of their own.
 void RenderSuppressed(metrics::Page& page, const std::string& cluster,
                       const diagnosis::AlertNames& alerts);

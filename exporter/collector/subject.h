@@ -13,6 +13,8 @@
 
 namespace warden::collector {
 
+class ProblemTextCache;
+
 // A member list that the cluster agreed on, and when.
 struct KnownMembers {
   std::uint64_t cluster_id = 0;
@@ -43,7 +45,8 @@ struct Subject {
   diagnosis::Verdict verdict;
   std::vector<diagnosis::Incident> incidents = {};  // only a daemon has them
   Nanoseconds observed_for{};
-  bool has_message_labels = true;  // scrape.message_labels
+  bool has_message_labels = true;     // scrape.message_labels
+  ProblemTextCache* texts = nullptr;  // only a daemon has one
 
   // The view with the known members, from which the verdict is made.
   diagnosis::Evidence evidence() const {

@@ -16,13 +16,48 @@ constexpr auto kReportedBackupAlerts = std::to_array<std::string_view>(
     {"EtcdArchiveDamaged", "EtcdArchiveQuarantined", "EtcdBackupCopyFailing", "EtcdBackupDamaged",
      "EtcdBackupQuarantined", "EtcdRestoreDrillFailed"});
 
+// The rules detect these themselves, and only quote the finding. It is exported even while its own
+// alert is suppressed, because EtcdBackupTooOld, for example, quotes the last failure.
+constexpr auto kQuotedBackupFindings = std::to_array<std::string_view>(
+    {"EtcdArchiveBehind", "EtcdBackupFailing", "EtcdBackupUnknown", "EtcdDestinationIncomplete"});
+
+constexpr std::chrono::hours kDeletionDescribedFor{24};
+
+// A broken destination fails the archive's uploads within seconds, but perhaps no other upload for
+// an hour. Both are reported as one problem, so that the destination raises one alert throughout.
+void MergeUploadFailures(Findings& findings) {
+  for (Finding& finding : findings) {
+    const auto is_same_destination = [&](const Finding& other) {
+      return other.alert == "EtcdBackupCopyFailing" && other.destination == finding.destination;
+    };
+    if (finding.alert == "EtcdArchiveCopyFailing" &&
+        std::ranges::none_of(findings, is_same_destination)) {
+      finding.alert = "EtcdBackupCopyFailing";
+    }
+  }
+}
+
+void RenderDeletionTexts(metrics::Page& page, const BackupFacts& facts,
+                         collector::ProblemTextCache& texts) {
+  if (!facts.archive) return;
+  const WallTime now = facts.catalogue.now;
+  for (const archive::MassDeletion& deletion : facts.archive->standing.mass_deletions) {
+    if (now - deletion.time > kDeletionDescribedFor) continue;
+    collector::RenderProblemText(page, facts.catalogue.cluster,
+                                 {.alert = "EtcdMassDeletion", .incident = deletion.incident},
+                                 {.reason = deletion.keys}, &texts, now);
+  }
+}
+
 }  // namespace
 
 void RenderBackupProblems(metrics::Page& page, const BackupFacts& facts,
-                          const std::vector<diagnosis::Incident>& incidents) {
+                          const std::vector<diagnosis::Incident>& incidents,
+                          collector::ProblemTextCache& texts) {
   const backup::Subject& catalogue = facts.catalogue;
   Cluster assessed;
   AddBackups(assessed, facts);
+  MergeUploadFailures(assessed.findings);
 
   diagnosis::AlertNames causes = diagnosis::ListRecentAlerts(incidents, catalogue.now);
   for (const std::string_view alert : {"EtcdBackupMissing", "EtcdBackupUnknown"}) {
@@ -39,13 +74,17 @@ void RenderBackupProblems(metrics::Page& page, const BackupFacts& facts,
 
   for (const Finding& finding : assessed.findings) {
     const bool is_reported = std::ranges::count(kReportedBackupAlerts, finding.alert) > 0;
-    if (!is_reported || suppressed.contains(finding.alert)) continue;
+    if (!is_reported && std::ranges::count(kQuotedBackupFindings, finding.alert) == 0) continue;
     // Damage shows only after the archive has been checked.
-    collector::RenderProblem(page, catalogue.cluster,
-                             {.alert = finding.alert,
-                              .destination = finding.destination,
-                              .needs_history = finding.alert == "EtcdArchiveDamaged"});
+    const collector::Problem problem{.alert = finding.alert,
+                                     .destination = finding.destination,
+                                     .needs_history = finding.alert == "EtcdArchiveDamaged"};
+    if (is_reported && !suppressed.contains(finding.alert))
+      collector::RenderProblem(page, catalogue.cluster, problem);
+    collector::RenderProblemText(page, catalogue.cluster, problem, {.finding = finding.found + "."},
+                                 &texts, catalogue.now);
   }
+  RenderDeletionTexts(page, facts, texts);
 }
 
 }  // namespace warden::health

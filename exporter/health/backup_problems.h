@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "exporter/collector/problem_text.h"
 #include "exporter/diagnosis/incident.h"
 #include "exporter/health/facts.h"
 #include "exporter/metrics/page.h"
@@ -11,8 +12,10 @@
 namespace warden::health {
 
 // Renders the findings whose alerts are listed in backup_problems.cc. Suppresses those that the
-// cluster's `incidents` or a full backup disk already explain.
+// cluster's `incidents` or a full backup disk already explain. Also renders the texts that the
+// backup alerts quote.
 void RenderBackupProblems(metrics::Page& page, const BackupFacts& facts,
-                          const std::vector<diagnosis::Incident>& incidents);
+                          const std::vector<diagnosis::Incident>& incidents,
+                          collector::ProblemTextCache& texts);
 
 }  // namespace warden::health

@@ -139,7 +139,7 @@ warden_test(collector_test
   SOURCES collector/budget_test.cc collector/certificates_test.cc collector/golden_test.cc
           collector/hash_checker_test.cc collector/hashkv_test.cc
           collector/highest_revision_test.cc collector/monitor_test.cc collector/observer_test.cc
-          collector/render_test.cc
+          collector/problem_text_test.cc collector/render_test.cc
   DEPENDS warden_collector warden_test_databases)
 
 warden_test(snapshot_test

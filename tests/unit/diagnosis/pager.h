@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "exporter/base/text.h"
-#include "exporter/diagnosis/cause_table.h"
 #include "exporter/diagnosis/incident_log.h"
 
 namespace warden::testing {
@@ -46,14 +45,6 @@ class Pager {
     names.reserve(sent_.size());
     for (const Notification& each : sent_) names.push_back(RuleOf(each.alert));
     return Join(names, ", ");
-  }
-  // False if the rule's summary depends on the cause, but lacks this one.
-  static bool HasWordsFor(const diagnosis::AlertCandidate& alert) {
-    const auto summary = FindRule(alert)["annotations"]["summary"].as<std::string>();
-    const int code = diagnosis::CodeOf(alert.likely_cause);
-    return code == diagnosis::kUnspecificCauseCode ||
-           summary.find("eq $value") == std::string::npos ||
-           summary.find("eq $value " + std::to_string(code) + ".0") != std::string::npos;
   }
 
  private:

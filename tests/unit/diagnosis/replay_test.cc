@@ -99,7 +99,8 @@ void CheckNotifications(const Recording& recording, const testing::Pager& pager,
                each.alert.is_critical ? "critical" : "warning", ToSeconds(each.at - began));
     EXPECT_GT(each.alert.Rank(), rank) << "a second notification must be an escalation";
     rank = each.alert.Rank();
-    EXPECT_TRUE(testing::Pager::HasWordsFor(each.alert)) << CauseName(each.alert.likely_cause);
+    EXPECT_NE(each.alert.message.summary, "");
+    EXPECT_NE(each.alert.message.first_step, "");
     EXPECT_EQ(std::ranges::count(recording.innocent, each.alert.member), 0) << each.alert.member;
     if (each.alert.is_critical)
       seconds_to_page = std::min(seconds_to_page, ToSeconds(each.at - began));
