@@ -95,7 +95,7 @@ ProblemText ToProblemText(const diagnosis::AlertCandidate& alert,
   return {.cause = alert.likely_cause,
           .reason = DescribeReason(alert, verdict),
           .finding = std::move(finding),
-          .effect = "The incident began at " + began + ". " + message.effect,
+          .effect = message.effect + " Began at " + began + ".",
           .first_step = message.first_step + "."};
 }
 

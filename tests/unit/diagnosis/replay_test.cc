@@ -101,6 +101,9 @@ void CheckNotifications(const Recording& recording, const testing::Pager& pager,
     rank = each.alert.Rank();
     EXPECT_NE(each.alert.message.summary, "");
     EXPECT_NE(each.alert.message.first_step, "");
+    if (each.alert.likely_cause == Cause::kLinkCut) {
+      EXPECT_NE(each.alert.message.first_step.find("network"), std::string::npos);
+    }
     EXPECT_EQ(std::ranges::count(recording.innocent, each.alert.member), 0) << each.alert.member;
     if (each.alert.is_critical)
       seconds_to_page = std::min(seconds_to_page, ToSeconds(each.at - began));
