@@ -17,10 +17,9 @@ function(c, w, p)
       ],
       summary: 'the continuous archive of %s is {{ if lt $value 1e9 }}{{ $value | humanizeDuration }} {{ end }}behind' % w.clusterName,
       description: |||
-        Recent writes have not been archived and would be lost in a restore. The backup disk may be
-        nearly full, or etcd may be unreachable or rejecting the credentials.
-        Check the etcd-warden log.
-      |||,
+        Recent writes have not been archived and would be lost in a restore.%s First step: check the
+        backup disk and the access to etcd with %s.
+      ||| % [w.andDiagnosis('EtcdArchiveBehind'), w.command('doctor')],
     },
 
     EtcdArchiveQuarantined: {
@@ -32,7 +31,8 @@ function(c, w, p)
       description: |||
         A backup and the archive disagree about the same revisions, so members may have inconsistent
         data. Changes not verified by an earlier backup are quarantined and cannot be restored.
-      |||,
+        First step: compare the members with %s.
+      ||| % w.command('endpoint hashkv'),
     },
 
     EtcdArchiveDamaged: {
@@ -43,10 +43,12 @@ function(c, w, p)
       expr: p.select('EtcdArchiveDamaged'),
       summary: 'the continuous archive of %s is damaged{{ with $labels.destination }} at {{ . }}{{ end }}' % w.clusterName,
       description: |||
-        Archive files are missing or corrupt and could not be repaired. Times between the damage and
-        the next backup cannot be restored from this location. Run `etcd-warden backup ranges` to
-        see what is still recoverable.
-      |||,
+        %s Times between the damage and the next backup cannot be restored from this location. First
+        step: see what is still recoverable with %s.
+      ||| % [
+        w.diagnosis(null, 'Archive files are missing or corrupt and could not be repaired.'),
+        w.command('backup ranges'),
+      ],
     },
 
     EtcdMassDeletion: {
@@ -54,15 +56,23 @@ function(c, w, p)
       severity: 'warning',
       'for': '0s',
       expr: 'time() - %s < %s' % [
-        w.max(w.last('archive_mass_deletion_timestamp_seconds') + ' > 0'),
+        // The label `incident` makes each deletion an alert. Older daemons report only the latest.
+        w.max('%s\nor ignoring (incident) %s > 0' % [
+          w.last('archive_mass_deletion_began_timestamp_seconds'),
+          w.last('archive_mass_deletion_timestamp_seconds'),
+        ]),
         w.threshold('seconds', w.seconds(c.archive.massDeletion)),
       ],
-      summary: 'an unusual number of keys in %s were deleted {{ $value | humanizeDuration }} ago' % w.clusterName,
+      // Without an incident, the query would match the text about another deletion.
+      summary: 'mass deletion in %s{{ if $labels.incident }}%s{{ end }}'
+               % [w.clusterName, w.quote('EtcdMassDeletion', ': {{ .reason }}', '')],
       description: |||
-        `etcd-warden status` shows the command that previews the restore, and `etcd-warden keys history
-        --deleted --since 2h` lists all deletions. etcd-warden pins the state before the deletion for
-        seven days.
-      |||,
+        The deletion began {{ $value | humanizeDuration }} ago. etcd-warden pins the state before it for
+        seven days. First step: if this was a mistake, stop what is deleting the keys, and
+        {{- if $labels.incident }} preview the restore with %s, which also shows the keys. Add --apply to
+        restore them.
+        {{- else }} find the pinned backup with %s.{{ end }}
+      ||| % [w.command('keys restore --incident {{ $labels.incident }}'), w.command('backup list')],
     },
 
     EtcdArchiveCopyFailing: {
@@ -78,13 +88,14 @@ function(c, w, p)
         w.last('archive_copy_up'),
         w.last('archive_copy_pending'),
         w.threshold('segments', c.archive.pending),
-        w.unlessSuppressed('EtcdArchiveCopyFailing', 'alert, destination'),
+        w.unlessSuppressed('EtcdArchiveCopyFailing', 'alert, destination') + w.unlessUploadsFail,
       ]),
       summary: 'the continuous archive of %s is not being uploaded to {{ $labels.destination }}' % w.clusterName,
       description: |||
-        The last upload failed, or too many segments are waiting. Uploads are retried
-        automatically.
-      |||,
+        {{ if $value }}{{ $value }} segments are waiting{{ else }}The last upload failed{{ end }},
+        so recent changes exist only on this host. First step: test an upload with %s, and check the
+        destination's bandwidth limit.
+      ||| % [w.command('doctor')],
     },
 
     EtcdDestinationIncomplete: {
@@ -108,8 +119,11 @@ function(c, w, p)
       ]),
       summary: '{{ $labels.destination }} has incomplete backups of %s' % w.clusterName,
       description: |||
-        The destination has lost backups that cannot be uploaded again, or its latest recovery point
-        is too far behind the local archive.
-      |||,
+        %s First step: see what it can restore with %s, and look for a lifecycle rule or job that
+        deletes its files.
+      ||| % [
+        w.diagnosis('EtcdDestinationIncomplete', 'The destination has lost backups, or is too far behind the local archive.'),
+        w.command('backup ranges'),
+      ],
     },
   }

@@ -5,7 +5,8 @@ function(c, w, p)
   local ageLimit = 'etcd_cluster:etcdwarden_backup_age_limit_seconds:max';
   local objective = 'etcd_cluster:etcdwarden_backup_objective_seconds:max';
   local keys = 'etcd_cluster:etcdwarden_backup_resource_keys:sum';
-  local isPending = w.max(w.last('backup_copy_pending')) + ' > 0';
+  local isPending(unless='') = w.max(w.last('backup_copy_pending') + unless) + ' > 0';
+  local lastFailure = w.andDiagnosis('EtcdBackupFailing');
 
   {
     records+:: {
@@ -46,8 +47,8 @@ function(c, w, p)
       expr: '%s == 0' % newest,
       summary: '%s has no backup' % w.clusterName,
       description: |||
-        There is no backup to restore from. Run `etcd-warden backup take`.
-      |||,
+        There is no backup to restore from.%s First step: run %s, and fix any error that it reports.
+      ||| % [lastFailure, w.command('backup take')],
     },
 
     EtcdBackupLost: {
@@ -59,8 +60,9 @@ function(c, w, p)
       summary: 'all backups of %s are gone' % w.clusterName,
       description: |||
         Backups existed within the last day, but none are usable now. They were deleted or
-        quarantined, or their file system is not mounted.
-      |||,
+        quarantined, or their file system is not mounted. First step: check that the backup disk is
+        mounted, and then run %s.
+      ||| % [w.command('backup list')],
     },
 
     EtcdBackupUnknown: {
@@ -71,8 +73,9 @@ function(c, w, p)
       expr: '%s\nunless %s' % [w.max(w.last('backup_in_progress')), newest],
       summary: 'the backup directory of %s cannot be read' % w.clusterName,
       description: |||
-        Backup status is unknown, so the other backup alerts for this cluster cannot fire.
-      |||,
+        %s New backups fail, and the other backup alerts cannot fire. First step: check the disk or
+        file server of the backup directory with `df` and `dmesg`, and the directory's permissions.
+      ||| % [w.diagnosis('EtcdBackupUnknown', 'The state of the backups is unknown.')],
     },
 
     EtcdBackupTooOld: {
@@ -83,9 +86,9 @@ function(c, w, p)
       expr: 'time() - (%s > 0)\n> %s' % [newest, ageLimit],
       summary: 'the newest backup of %s is {{ $value | humanizeDuration }} old' % w.clusterName,
       description: |||
-        The latest backup is older than the configured objective, or than the schedule allows if
-        there is no objective. Restoring it would lose all later writes.
-      |||,
+        That is more than the objective or the schedule allows.%s First step: run %s, and fix any
+        error that it reports.
+      ||| % [lastFailure, w.command('backup take')],
     },
 
     EtcdBackupFailing: {
@@ -99,9 +102,13 @@ function(c, w, p)
       ],
       summary: 'the last backup of %s failed' % w.clusterName,
       description: |||
-        The backup started at {{ $value | humanizeTimestamp }} failed or was quarantined. See
-        etcdwarden_backup_failures_total for the stage and the etcd-warden log for the error.
-      |||,
+        %s Earlier backups are kept. First step: fix the cause, which %s helps to find, and then run
+        %s.
+      ||| % [
+        w.diagnosis('EtcdBackupFailing', 'The backup started at {{ $value | humanizeTimestamp }} failed or was quarantined.'),
+        w.command('doctor'),
+        w.command('backup take'),
+      ],
     },
 
     EtcdBackupScheduleLate: {
@@ -115,7 +122,8 @@ function(c, w, p)
       summary: 'a scheduled backup of %s is {{ $value | humanizeDuration }} late' % w.clusterName,
       description: |||
         The backup could not be queued. The backup directory is not writable, or the queue is full.
-      |||,
+        First step: run %s.
+      ||| % [w.command('doctor')],
     },
 
     EtcdBackupVerificationWeak: {
@@ -161,9 +169,12 @@ function(c, w, p)
       expr: p.select('EtcdBackupDamaged'),
       summary: '%s has damaged backups' % w.clusterName,
       description: |||
-        A manifest or snapshot is missing, or the two do not match. Check for disk errors and manual
-        changes in the backup directory.
-      |||,
+        %s First step: see which with %s, and check for disk errors and manual changes in the backup
+        directory.
+      ||| % [
+        w.diagnosis(null, 'A manifest or snapshot is missing, or the two do not match.'),
+        w.command('backup list'),
+      ],
     },
 
     EtcdBackupQuarantined: {
@@ -173,10 +184,9 @@ function(c, w, p)
       expr: p.select('EtcdBackupQuarantined'),
       summary: '%s has backups in quarantine' % w.clusterName,
       description: |||
-        Backups are quarantined if members have inconsistent data, the hash does not match the
-        cluster, or a drill finds corruption. They do not count as usable backups; the latest are
-        kept for investigation.
-      |||,
+        Members had inconsistent data, a hash did not match the cluster, or a drill found
+        corruption. These backups do not count as usable. First step: read the reason in %s.
+      ||| % [w.command('backup list')],
     },
 
     EtcdBackupStoreLow: {
@@ -205,8 +215,9 @@ function(c, w, p)
       summary: 'the backup disk of %s has {{ $value | humanize1024 }}B of free space' % w.clusterName,
       description: |||
         The disk is full or nearly full, or old backups were just given up to make room. Backups and
-        the archive stop at `backup.disk.min_free`. Add space or shorten retention.
-      |||,
+        the archive stop before the disk fills up. First step: add space, or see what retention
+        keeps with %s.
+      ||| % [w.command('backup prune --dry-run --explain')],
     },
 
     EtcdBackupCopyFailing: {
@@ -216,20 +227,24 @@ function(c, w, p)
       expr: p.select('EtcdBackupCopyFailing'),
       summary: 'backups of %s cannot be copied to {{ $labels.destination }}' % w.clusterName,
       description: |||
-        The last upload failed, or the destination could not be listed. Uploads are retried
-        automatically.
-      |||,
+        %s New backups and changes may exist only on this host. First step: check the destination's
+        credentials, network or mount; %s tests an upload.
+      ||| % [
+        w.diagnosis(null, 'The last upload failed, or the destination could not be listed.'),
+        w.command('doctor'),
+      ],
     },
 
     EtcdBackupCopyMissing: {
       group: 'backups',
       severity: 'warning',
       'for': '2h',
-      expr: '%s == 0\nand %s' % [copied, isPending],
+      expr: '%s == 0\nand %s' % [copied, isPending(w.unlessUploadsFail)],
       summary: 'no backup of %s was ever copied to {{ $labels.destination }}' % w.clusterName,
       description: |||
-        Uploads are pending, and the destination has no backups yet.
-      |||,
+        Uploads are pending, and the destination has no backups yet. First step: test an upload with
+        %s.
+      ||| % [w.command('doctor')],
     },
 
     EtcdBackupCopyTooOld: {
@@ -242,11 +257,11 @@ function(c, w, p)
         - ignoring (destination) group_right () (%s > 0)
         > ignoring (destination) group_left () %s
         and %s
-      ||| % [newest, copied, objective, isPending],
+      ||| % [newest, copied, objective, isPending()],
       summary: 'the newest copy of %s at {{ $labels.destination }} is too old' % w.clusterName,
       description: |||
-        The destination lags the latest local backup by more than the objective. Losing the backup
-        host would lose all newer backups.
-      |||,
+        The destination is {{ $value | humanizeDuration }} behind the latest local backup, and
+        losing the backup host would lose all newer ones.%s First step: test an upload with %s.
+      ||| % [w.andDiagnosis('EtcdBackupCopyFailing'), w.command('doctor')],
     },
   }

@@ -1,5 +1,5 @@
-// The alerts that report incidents. The daemon decides when they fire, so each one says in words
-// what it checks, and names the setting under `clusters[].limits` if there is one.
+// The alerts that report incidents. The daemon decides when they fire, and supplies their facts.
+// `condition` is the text for when it does not, as while it restarts.
 //
 // Mimir accepts 20 rules per group by default. The urgent alerts share a group with the recording
 // rules. Those that set another `group` can fire one evaluation interval later.
@@ -8,11 +8,7 @@ function(c, w, p)
   local member = name + ' of ' + w.clusterName;
   local suspect = '{{ with $labels.member }}; check {{ . }}{{ end }}';
 
-  local unreachable = ['no_connection', 'handshake_refused', 'call_hangs', 'peer_certificate_expired'];
-  local blindSpots = ['lookup_failed', 'path_blocked', 'client_certificate', 'observer_overloaded'];
-  local stuck = ['apply_stuck', 'disk_slow', 'disk_hangs', 'link_cut'];
-  local wastedSpace = ['no_compaction', 'free_pages'];
-  local tooLong = 'for `limits.member_down_critical` (default 15m)';
+  local tooLong = 'member_down_critical (default 15m)';
 
   // The daemon reports these faults under another name. The rules remain for overrides and allAlerts.
   local superseded(name) = {
@@ -27,7 +23,7 @@ function(c, w, p)
       backup: true,
       headline: '%s has lost its quorum' % w.clusterName,
       condition: 'Some members respond, but no voting member can serve a linearizable read.',
-      causes: unreachable + stuck,
+      namesCause: true,
     },
 
     EtcdClusterUnreachable: p.incident('EtcdClusterUnreachable') {
@@ -37,7 +33,7 @@ function(c, w, p)
       expr+: '\nunless ignoring (alert) ' + p.select('EtcdQuorumLost'),
       headline: 'no endpoint of %s is responding to etcd-warden' % w.clusterName,
       condition: 'No member responds to any request.',
-      causes: unreachable + blindSpots,
+      namesCause: true,
     },
 
     EtcdWritesStalled: p.incident('EtcdWritesStalled') {
@@ -52,61 +48,40 @@ function(c, w, p)
       backup: true,
       headline: '%s is reachable but cannot serve reads' % member,
       condition: 'Reads through this member fail or take over 3 seconds, or it refuses new connections.',
-      causes: ['read_fails', 'no_leader', 'no_new_connections', 'replication_stuck'] + stuck + unreachable,
+      namesCause: true,
     },
 
     EtcdMemberUnreachable: p.incident('EtcdMemberUnreachable') {
       backup: true,
       headline: '%s is unreachable' % member,
       condition: 'The member does not respond on any endpoint, while the others have quorum.',
-      escalation: |||
-        The voting member has not responded %s, or another member is failing or in maintenance too.
-      ||| % tooLong,
-      causes: unreachable + blindSpots,
+      escalation: 'The voting member has been down for too long, or another is failing or in maintenance too.',
+      limits: tooLong,
+      namesCause: true,
     },
 
     EtcdMemberUnstarted: p.incident('EtcdMemberUnstarted') {
       group: 'membership',
       headline: 'member {{ $labels.member_id }} of %s was added and never started' % w.clusterName,
       condition: 'The member is in the member list, but has never joined.',
-      escalation: 'The voting member has not joined %s, or another member is failing too.' % tooLong,
+      escalation: 'The voting member has still not joined, or another member is failing too.',
+      limits: tooLong,
     },
 
     EtcdMemberRestarting: p.incident('EtcdMemberRestarting') {
       backup: true,
       headline: '%s keeps restarting' % member,
-      condition: 'etcd has restarted `limits.restarts` times (default 4) within 15 minutes.',
+      condition: 'etcd has restarted several times within 15 minutes.',
+      limits: 'restarts (default 4)',
       onlyCause: 'restarts',
     },
 
     EtcdMemberAtRisk: p.incident('EtcdMemberAtRisk') {
       headline: '%s{{ with $labels.peer }} (peer: {{ . }}){{ end }} is at risk' % member,
-      condition: |||
-        The problem in the summary persists. The thresholds are under `limits`: `mean_sync` (default
-        100ms), `watchers` (5000), `leases` (1000) and `descriptors_percent` (80).
-      |||,
-      escalation: |||
-        The problem in the summary persists, and fsyncs take over 1 second on average or calls fail
-        as in EtcdGrpcErrorsHigh.
-      |||,
-      causes: [
-        'disk_slow',
-        'processor_starved',
-        'link_cut',
-        'peer_certificate_expired',
-        'defragmenting',
-        'receiving_snapshot',
-        'lagging',
-        'expensive_requests',
-        'watchers_behind',
-        'watchers_grow',
-        'leases_grow',
-        'memory_low',
-        'descriptors_low',
-        'clock_off',
-        'version_unsafe',
-        'no_compaction',
-      ],
+      condition: 'The problem in the `cause` label persists.',
+      escalation: 'Fsyncs take over 1 second on average, or many calls fail.',
+      limits: 'mean_sync, watchers, leases, descriptors_percent',
+      namesCause: true,
     },
 
     EtcdNoFaultTolerance: p.incident('EtcdNoFaultTolerance') {
@@ -115,22 +90,22 @@ function(c, w, p)
         Of three or more voting members, just enough are healthy and connected, and no alert about a
         member explains it.
       |||,
-      escalation: 'Of three or more voting members, just enough have been healthy and connected %s.' % tooLong,
+      escalation: 'Of three or more voting members, just enough have been healthy and connected for too long.',
+      limits: tooLong,
     },
 
     EtcdFrequentLeaderChanges: p.incident('EtcdFrequentLeaderChanges') {
       headline: '%s has frequent leader elections' % w.clusterName,
-      condition: |||
-        There were `limits.elections` elections (default 4) within 15 minutes, not counting one for
-        each restart or maintenance window.
-      |||,
+      condition: 'Restarts and maintenance do not explain the elections of the last 15 minutes.',
+      limits: 'elections (default 4)',
       onlyCause: 'elections',
     },
 
     EtcdMemberLagging: p.incident('EtcdMemberLagging') {
       group: 'membership',
       headline: '%s is lagging' % member,
-      condition: 'The member has not applied over `limits.lag_entries` (default 1000) committed entries.',
+      condition: 'The member has not applied many committed entries.',
+      limits: 'lag_entries (default 1000)',
     },
 
     EtcdEndpointWrongCluster: p.incident('EtcdEndpointWrongCluster') {
@@ -146,7 +121,6 @@ function(c, w, p)
       condition: |||
         Members report different member lists or different leaders in one Raft term, or share an ID.
       |||,
-      causes: ['duplicate_member'],
     },
 
     EtcdDataLost: p.incident('EtcdDataLost') {
@@ -195,22 +169,21 @@ function(c, w, p)
       group: 'storage',
       backup: true,
       headline: '%s has almost reached its database quota' % member,
-      condition: 'The database file is at `limits.quota_critical_percent` (default 95) of the quota or more.',
-      causes: wastedSpace,
+      condition: 'The database file is almost as large as the quota.',
+      limits: 'quota_critical_percent (default 95)',
     },
 
     EtcdQuotaHigh: p.incident('EtcdQuotaHigh') {
       group: 'storage',
       headline: '%s is approaching its database quota' % member,
-      condition: 'The database file is at `limits.quota_warning_percent` (default 80) of the quota or more.',
-      causes: wastedSpace,
+      condition: 'The database file takes up most of the quota.',
+      limits: 'quota_warning_percent (default 80)',
     },
 
     EtcdDatabaseFilling: p.incident('EtcdDatabaseFilling') {
       group: 'storage',
       headline: '%s will reach its database quota within an hour' % member,
       condition: 'The database uses over 20% of the quota, and has grown at that pace for the last minutes.',
-      causes: wastedSpace,
     },
 
     EtcdMemberNoLeader: superseded('EtcdMemberNoLeader') {

@@ -8,9 +8,12 @@ function(c, w, p)
       expr: p.select('EtcdRestoreDrillFailed'),
       summary: 'the last restore drill of %s failed' % w.clusterName,
       description: |||
-        The test restore did not produce a running etcd that matches the backup. Run `etcd-warden
-        drill --history` for the failed step. A backup found to be corrupt is quarantined.
-      |||,
+        %s A backup found to be corrupt is quarantined. First step: fix the cause, and repeat the
+        drill with %s.
+      ||| % [
+        w.diagnosis(null, 'The test restore did not produce a running etcd that matches the backup.'),
+        w.command('drill latest'),
+      ],
     },
 
     EtcdRestoreDrillOverdue: {
@@ -37,8 +40,8 @@ function(c, w, p)
       }) + ' > ' + w.threshold('intervals', c.drill.intervals),
       summary: 'no restore drill of %s has succeeded for {{ printf "%%.1f" $value }} intervals' % w.clusterName,
       description: |||
-        No drill has succeeded on schedule, so recent backups are untested.
-      |||,
+        No drill has succeeded on schedule, so recent backups are untested. First step: run %s.
+      ||| % [w.command('drill latest')],
     },
 
     EtcdRestoreTooSlow: {

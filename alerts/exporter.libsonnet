@@ -68,8 +68,9 @@ function(c, w, p)
       ||| % terms { many: 'count without (instance, etcd_cluster) (%s) > 10' % terms.unwatched },
       summary: 'the state of etcd is unknown{{ with $labels.etcd_cluster }} for {{ . }}{{ end }}: %s cannot be scraped' % instance,
       description: |||
-        No other instance monitors these clusters. If the host is down, so is any etcd member on it.
-        Run `etcd-warden status` on another machine, and see `etcd-warden help EtcdWardenDown`.
+        No other instance monitors these clusters, and backups may have stopped. If the host is
+        down, so is any etcd member on it. First step: run `etcd-warden status` on a member's host,
+        and then check the etcd-warden service or pod and its log.
       |||,
     },
 
@@ -104,7 +105,9 @@ function(c, w, p)
       ||| % terms { present: 'etcdwarden_exporter_build_info or %(down)s or %(maintenance)s' % terms },
       summary: 'Prometheus is not scraping etcd-warden{{ with $labels.etcd_cluster }} for {{ . }}{{ end }}',
       description: |||
-        Prometheus has no etcd-warden target, or none at this site. Only the alerts on native etcd metrics can fire.
+        Prometheus has no etcd-warden target, or none at this site. Only the alerts on native etcd
+        metrics can fire. First step: look for the scrape job or ServiceMonitor on Prometheus's
+        targets page.
       |||,
     },
 
@@ -117,7 +120,7 @@ function(c, w, p)
       summary: 'etcd-warden is older than its alert rules',
       description: |||
         No instance exports the diagnosis that these rules select, so an etcd outage would go
-        unreported. Upgrade etcd-warden, or install the rules of the running version.
+        unreported. First step: upgrade etcd-warden, or install the rules of the running version.
       |||,
     },
 
@@ -183,8 +186,9 @@ function(c, w, p)
       ], 'rpc') + ' > 0',
       summary: 'endpoint {{ $labels.etcd_endpoint }} of %s requires valid credentials' % w.clusterName,
       description: |||
-        etcd returns {{ $labels.reason }}. Some metrics are missing, and backups may fail.
-      |||,
+        etcd returns {{ $labels.reason }}. Some metrics are missing, and backups may fail. First
+        step: check etcd-warden's user, password and role with %s.
+      ||| % [w.command('doctor')],
     },
 
     EtcdWardenScrapesRejected: {
@@ -207,8 +211,9 @@ function(c, w, p)
       expr: 'etcdwarden_exporter_config_last_reload_successful == 0',
       summary: '%s failed to reload its configuration' % instance,
       description: |||
-        etcd-warden is still using the previous configuration, and will not start again until the
-        file is fixed.
+        etcd-warden is still using the previous configuration. Do not restart it, because it will
+        not start until the file is fixed. First step: find the error with `etcd-warden check-config
+        /etc/etcd-warden/etcd-warden.yaml`, or in its log.
       |||,
     },
 
@@ -238,7 +243,8 @@ function(c, w, p)
       summary: '%s has received no heartbeat for {{ $value | humanizeDuration }}' % instance,
       description: |||
         The always-firing heartbeat alert is not reaching the webhook from Prometheus and
-        Alertmanager, so alerts cannot trigger backups.
+        Alertmanager, so alerts cannot trigger backups. First step: check that Alertmanager has the
+        Watchdog alert, and routes it to the webhook.
       |||,
     },
 

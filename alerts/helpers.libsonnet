@@ -43,6 +43,31 @@ function(config)
     half(length):: duration.text(std.max(1, std.floor(self.seconds(length) / 2))),
     seconds(length):: duration.scaled(length, config.timeScale),
 
+    // A template that renders `format` with the labels of the daemon's text about `alert`, or else
+    // `otherwise`. It matches on all labels of the alert, so that no other site or member is quoted.
+    // `alert` is null if it is among those labels.
+    // The pattern leaves out __name__, and names that a selector would have to quote.
+    quote(alert, format, otherwise)::
+      if config.allAlerts then otherwise
+      else std.join('', [
+        '{{ $m := "%s" }}{{ range $k, $v := $labels }}' % (if alert == null then '' else "alert='%s'," % alert),
+        '{{ if match `^[a-z]\\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}\n',
+        '{{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}',
+        '{{ with .Labels }}%s{{ end }}' % format,
+        if otherwise == '' then '' else '\n{{- else }}' + text.content(otherwise),
+        '{{ end }}',
+      ]),
+    finding: 'Diagnosis: {{ .finding }}{{ .finding_rest }}',
+    // The daemon's finding, for an alert whose first step is always the same.
+    diagnosis(alert, otherwise):: self.quote(alert, self.finding, otherwise),
+    // The same as a further sentence, which may be absent.
+    andDiagnosis(alert):: self.quote(alert, ' ' + self.finding, ''),
+    command(words):: '`etcd-warden %s --cluster {{ $labels.etcd_cluster }}`' % words,
+    // An upload failure has one alert, however many kinds of upload it affects.
+    unlessUploadsFail:
+      if config.allAlerts then ''
+      else '\nunless ignoring (alert, confirmed, basis) ' + self.last('problem{alert="EtcdBackupCopyFailing"}'),
+
     clusterName: 'etcd cluster {{ $labels.etcd_cluster }}',
     memberName: 'member {{ or $labels.member $labels.member_id }}',
   }

@@ -43,9 +43,11 @@ function(c, w, p)
       expr: p.select('EtcdMembersUnexpected'),
       summary: '%s does not have the configured number of members' % w.clusterName,
       description: |||
-        The member count differs from `expected_members`. A removed member was not replaced, or an
-        unexpected one has joined.
-      |||,
+        %s A removed member was not replaced, or an unexpected one has joined. First step: run %s.
+      ||| % [
+        w.diagnosis(null, 'The member count differs from the configuration.'),
+        w.command('member list'),
+      ],
     },
 
     EtcdEvenVoters: {
@@ -80,8 +82,8 @@ function(c, w, p)
                % [w.memberName, w.clusterName],
       description: |||
         The member and the member list disagree about whether it is a learner. The cluster may
-        tolerate one failure fewer than expected.
-      |||,
+        tolerate one failure fewer than expected. First step: compare IS LEARNER in %s and %s.
+      ||| % [w.command('status -w table'), w.command('member list -w table')],
     },
 
     EtcdVersionSkew: {
@@ -92,9 +94,9 @@ function(c, w, p)
       expr: p.select('EtcdVersionSkew'),
       summary: '%s runs different versions of etcd' % w.clusterName,
       description: |||
-        An upgrade appears to be incomplete. Mixed versions are acceptable for hours, but not for
-        days.
-      |||,
+        %s First step: finish the upgrade, one member at a time. Mixed versions are acceptable for
+        hours, but not for days.
+      ||| % [w.diagnosis(null, 'An upgrade appears to be incomplete.')],
     },
 
     EtcdDowngradeInProgress: {
@@ -116,9 +118,11 @@ function(c, w, p)
       summary: '{{ if $labels.member_id }}%s of {{ end }}%s is not fully checked: {{ $labels.cause }}'
                % [w.memberName, w.clusterName],
       description: |||
-        A check lacks its input, such as a member's metrics or its quota, so the related alerts cannot
-        fire. Run `etcd-warden doctor` to see what is missing.
-      |||,
+        %s The related alerts cannot fire. First step: see what is missing with %s.
+      ||| % [
+        w.diagnosis(null, "A check lacks its input, such as a member's metrics or its quota."),
+        w.command('doctor'),
+      ],
     },
 
     EtcdHashCheckStale: {
@@ -140,7 +144,7 @@ function(c, w, p)
       description: |||
         No check has succeeded recently, so inconsistent data could go unnoticed.
         The check needs HashKV responses from a quorum, and the root role if authentication is
-        enabled.
-      |||,
+        enabled. First step: run %s.
+      ||| % w.command('endpoint hashkv'),
     },
   }

@@ -12,9 +12,12 @@ function(c, w, p)
   local unlessJudged = if c.allAlerts then '' else '\nunless on (%s) %s' % [w.cluster, judged];
   local groupBy(lists, series) = std.join('\nor ', ['group by (%s) (%s)' % [each, series] for each in lists]);
 
-  // An alert that the daemon also raises. Extend it with the `native` expression.
+  // An alert that the daemon also raises. Extend it with the `native` expression, and with
+  // `measured`, which describes that expression's value.
   local diagnosed(name) = p.incident(name) {
     expr: (if c.allAlerts then '' else super.expr + '\nor ') + text.content(self.native) + unlessJudged,
+    // The daemon's problems have the label `alert`, and their value is not a measurement.
+    condition: '{{ if $labels.alert }}A threshold is exceeded{{ else }}%s{{ end }}.' % self.measured,
     clusterFlag: '{{ with $labels.etcd_cluster }} --cluster {{ . }}{{ end }}',
   };
 
@@ -89,8 +92,8 @@ function(c, w, p)
       summary: '%s has no leader' % memberName,
       description: |||
         The member cannot serve writes or linearizable reads because it is partitioned or quorum is
-        lost. No diagnosis is available while etcd-warden is not scraped. Run `etcd-warden status`
-        on the member's host.
+        lost. No diagnosis is available while etcd-warden is not scraped. First step: run
+        `etcd-warden status` on the member's host.
       |||,
     },
 
@@ -124,9 +127,8 @@ function(c, w, p)
       group: 'etcd-disk',
       native: '%s > %s' % [p99('etcd_disk_wal_fsync_duration_seconds'), fallback(n.fsyncSeconds.warning)],
       summary: '%s has slow WAL fsyncs' % memberName,
-      condition: |||
-        Over 1% of the fsyncs exceed `limits.slow_sync` (default 500ms), or several take over 2 seconds.
-      |||,
+      measured: '1% of the fsyncs take over {{ $value | humanizeDuration }}',
+      limits: 'slow_sync (default 500ms)',
       onlyCause: 'disk_slow',
     },
 
@@ -138,7 +140,8 @@ function(c, w, p)
       summary: '%s waits {{ $value | humanizeDuration }} for its disk' % memberName,
       description: |||
         The 99th percentile of WAL fsync latency is high enough to cause missed heartbeats and
-        leader elections.
+        leader elections. First step: check the member's disk with `iostat -x 1`. If the member is
+        the leader, move leadership to another one.
       |||,
     },
 
@@ -146,10 +149,8 @@ function(c, w, p)
       group: 'etcd-disk',
       native: '%s > %s' % [p99('etcd_disk_backend_commit_duration_seconds'), fallback(n.commitSeconds)],
       summary: '%s is slow to commit to its database' % memberName,
-      condition: |||
-        Over 1% of the commits exceed `limits.slow_commit` (default 250ms), or several take over 2
-        seconds.
-      |||,
+      measured: '1% of the commits take over {{ $value | humanizeDuration }}',
+      limits: 'slow_commit (default 250ms)',
       onlyCause: 'disk_slow',
     },
 
@@ -157,9 +158,8 @@ function(c, w, p)
       group: 'etcd-disk',
       native: '%s > %s' % [rate('etcd_server_slow_apply_total'), fallback(n.slowApplies)],
       summary: '%s handles requests slowly' % memberName,
-      condition: |||
-        More than `limits.slow_requests_per_minute` (default 6) take over 100ms.
-      |||,
+      measured: '{{ printf "%.2f" $value }} requests per second take over 100ms',
+      limits: 'slow_requests_per_minute (default 6)',
       onlyCause: 'expensive_requests',
     },
 
@@ -167,10 +167,8 @@ function(c, w, p)
       group: 'etcd-network',
       native: '%s > %s' % [p99('etcd_network_peer_round_trip_time_seconds'), fallback(n.roundTripSeconds)],
       summary: 'the round trip from %s to %s is slow' % [memberName, peerName],
-      condition: |||
-        Over 1% of the round trips exceed `limits.slow_round_trip` (default 150ms). Raise it for a
-        multi-region cluster.
-      |||,
+      measured: '1% of the round trips take over {{ $value | humanizeDuration }}',
+      limits: 'slow_round_trip (default 150ms)',
       onlyCause: 'link_slow',
     },
 
@@ -178,10 +176,7 @@ function(c, w, p)
       group: 'etcd-network',
       native: '%s > %s' % [rate('etcd_network_peer_sent_failures_total'), fallback(n.peerSendFailures)],
       summary: '%s is failing to send messages to %s' % [memberName, peerName],
-      condition: |||
-        Over 0.1 Raft messages per second cannot be sent. The peer is down, the network is partitioned,
-        or a firewall blocks one direction.
-      |||,
+      measured: '{{ printf "%.2f" $value }} Raft messages per second cannot be sent',
       onlyCause: 'link_slow',
     },
 
@@ -189,18 +184,14 @@ function(c, w, p)
       group: 'etcd-requests',
       native: errors(n.errors.warning),
       summary: '%s are failing on %s' % [calls, memberName],
-      condition: |||
-        Over `limits.failed_calls_percent` (default 1) of the calls to one method fail.
-      |||,
+      measured: '{{ $value | humanizePercentage }} of the calls fail',
     },
 
     EtcdGrpcErrorsHigh: diagnosed('EtcdGrpcErrorsHigh') {
       group: 'etcd-requests',
       native: errors(n.errors.critical),
       summary: 'many %s are failing on %s' % [calls, memberName],
-      condition: |||
-        Over five times `limits.failed_calls_percent` (default 1) of the calls to one method fail.
-      |||,
+      measured: '{{ $value | humanizePercentage }} of the calls fail',
     },
 
     EtcdGrpcSlow: diagnosed('EtcdGrpcSlow') {
@@ -213,10 +204,7 @@ function(c, w, p)
         n.floor,
       ],
       summary: '%s are slow on %s' % [calls, memberName],
-      condition: |||
-        Over 1% of the calls to one method exceed `limits.slow_call` (default 500ms). etcd reports this
-        only with --metrics=extensive.
-      |||,
+      measured: '1% of the calls take over {{ $value | humanizeDuration }}',
       onlyCause: 'expensive_requests',
     },
 
@@ -224,18 +212,14 @@ function(c, w, p)
       group: 'etcd-requests',
       native: 'increase(%s[%s]) > %s' % [of('etcd_server_proposals_failed_total'), w.window('5m'), fallback(n.failedProposals)],
       summary: 'writes are failing on %s' % memberName,
-      condition: |||
-        Over 5 Raft proposals in five minutes have timed out or found no leader.
-      |||,
+      measured: '{{ printf "%.0f" $value }} Raft proposals in five minutes have timed out or found no leader',
     },
 
     EtcdProposalsPending: diagnosed('EtcdProposalsPending') {
       group: 'etcd-requests',
       native: '%s > %s' % [of('etcd_server_proposals_pending'), fallback(n.pendingProposals)],
       summary: 'writes are queuing up on %s' % memberName,
-      condition: |||
-        Over 100 writes are pending, because they arrive faster than the cluster can commit them.
-      |||,
+      measured: '{{ $value }} writes are pending',
     },
 
     EtcdFilesHigh: {

@@ -1,5 +1,5 @@
 // Turns the problems that the daemon exports into alerts. diagnosis.json is a copy of its tables in
-// exporter/diagnosis, so an alert gives the same first step as `etcd-warden status`.
+// exporter/diagnosis, which have the delays, and the texts for when the daemon supplies none.
 local table = import 'diagnosis.json';
 local text = import 'text.libsonnet';
 
@@ -11,14 +11,6 @@ function(c, w)
   local unlessAvailable =
     '\nunless ignoring (%s,\n  alert, severity, member, address\n) etcdwarden_available == 1' % w.replica;
 
-  // A template that picks one text by the code of the cause.
-  local byCause(causes, format, otherwise) =
-    local branch(index, cause) =
-      '\n{{- %s eq $value %d.0 }}%s' % [if index == 0 then 'if' else 'else if', cause.code, format(cause)];
-    if causes == [] then otherwise
-    else std.join('', std.mapWithIndex(branch, causes))
-         + (if otherwise == '' then '' else '\n{{- else }}' + otherwise) + '\n{{- end }}';
-
   {
     select:: select,
     outages:: outages,
@@ -27,7 +19,6 @@ function(c, w)
     // Extend the result with `headline` and `condition`, and optionally the fields above `expr`.
     incident(name):: {
       local entry = table.alerts[name],
-      local causes = if c.allAlerts then [] else [table.causes[each] for each in self.causes],
       local step(source) = ' %s.' % std.strReplace(source.first_step, ' --cluster CLUSTER', self.clusterFlag),
 
       group: 'diagnosis',
@@ -35,27 +26,31 @@ function(c, w)
       'for': entry.delay,
       escalatesFor: std.get(entry, 'escalated_delay'),
       clusterFlag: ' --cluster {{ $labels.etcd_cluster }}',
-      causes: [],
+      // Whether the summary ends with the likely cause.
+      namesCause: false,
+      // The settings under `limits` that decide when the daemon reports the problem.
+      limits: null,
       // For an alert with a single cause, which the headline states.
       onlyCause: null,
 
       // The rule of an alert that escalates takes one severity, or else both.
-      expr:
+      expr: (if self.limits == null then '' else '# limits: %s\n' % self.limits) + (
         if self.escalatesFor == null then select(name)
         else if self.stage == null then 'max without (severity) (%s)' % select(name)
-        else select(name, ', severity="%s"' % self.stage),
+        else select(name, ', severity="%s"' % self.stage)
+      ),
       stage: null,
-      summary: self.headline + byCause(causes, function(cause) ': ' + cause.words, ''),
-      description: '%s%s First step:%s' % [
-        // With allAlerts, the mixin's thresholds apply instead of those in the text.
-        if c.allAlerts then '' else text.content(self.condition) + ' ',
-        entry.effect,
-        byCause(
-          [cause for cause in causes if cause.first_step != ''],
-          step,
-          step(if self.onlyCause == null then entry else table.causes[self.onlyCause])
-        ),
-      ],
+      summary: self.headline + (if self.namesCause then w.quote(null, '{{ with .reason }}: {{ . }}{{ end }}', '') else ''),
+      description: w.quote(
+        if 'native' in self then name else null,
+        w.finding + ' {{ .effect }} First step: {{ .step }}{{ .step_rest }}',
+        '%s%s First step:%s' % [
+          // With allAlerts, the mixin's thresholds apply instead of the daemon's conditions.
+          if c.allAlerts then '' else text.content(self.condition) + ' ',
+          entry.effect,
+          step(if self.onlyCause == null then entry else table.causes[self.onlyCause]),
+        ]
+      ),
     },
 
     // Overrides expect the escalated rule first.

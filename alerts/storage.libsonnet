@@ -24,6 +24,7 @@ function(c, w, p)
   // Certificates from the files of etcd-warden have no endpoint.
   local certificateName =
     'the {{ $labels.use }} certificate{{ with $labels.etcd_endpoint }} at {{ . }}{{ end }}';
+  local renew = 'First step: renew it; with kubeadm, see `kubeadm certs check-expiration`.';
 
   {
     records+:: {
@@ -61,8 +62,9 @@ function(c, w, p)
       summary: '%s of %s will reach its database quota within %s'
                % [w.memberName, w.clusterName, c.quota.projectedAhead],
       description: |||
-        This forecast is based on the growth rate over the last %s.
-      ||| % c.quota.projectedWindow,
+        This forecast is based on the growth rate over the last %s. First step: see what uses the
+        space with %s.
+      ||| % [c.quota.projectedWindow, w.command('keys top --space')],
     },
 
     EtcdDefragmentationRecommended: {
@@ -116,8 +118,8 @@ function(c, w, p)
       summary: '%s of %s expires soon' % [certificateName, w.clusterName],
       description: |||
         The certificate expires at {{ $value | humanizeTimestamp }}. New connections will fail after
-        that.
-      |||,
+        that. %s
+      ||| % [renew],
     },
 
     EtcdCertificateExpiringSoon: {
@@ -128,7 +130,7 @@ function(c, w, p)
       summary: '%s of %s must be renewed now' % [certificateName, w.clusterName],
       description: |||
         The certificate expires at {{ $value | humanizeTimestamp }}. New connections will fail after
-        that, which can take the cluster down.
-      |||,
+        that, which can take the cluster down. %s
+      ||| % [renew],
     },
   }

@@ -28,9 +28,9 @@ tests:
             exp_annotations:
               summary: the continuous archive of etcd cluster prod is 7m 5s behind
               description: >-
-                Recent writes have not been archived and would be lost in a restore. The backup disk
-                may be nearly full, or etcd may be unreachable or rejecting the credentials.
-                Check the etcd-warden log.
+                Recent writes have not been archived and would be lost in a restore. First step:
+                check the backup disk and the access to etcd with `etcd-warden doctor --cluster
+                prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveBehind.md
 
   - name: no archive has followed the cluster
@@ -53,9 +53,9 @@ tests:
             exp_annotations:
               summary: the continuous archive of etcd cluster prod is 8m 0s behind
               description: >-
-                Recent writes have not been archived and would be lost in a restore. The backup disk
-                may be nearly full, or etcd may be unreachable or rejecting the credentials.
-                Check the etcd-warden log.
+                Recent writes have not been archived and would be lost in a restore. First step:
+                check the backup disk and the access to etcd with `etcd-warden doctor --cluster
+                prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveBehind.md
       - {eval_time: 22m, alertname: EtcdArchiveBehind, exp_alerts: []}
 
@@ -84,8 +84,9 @@ tests:
               summary: >-
                 the continuous archive of etcd cluster prod is not being uploaded to s3-eu
               description: >-
-                The last upload failed, or too many segments are waiting. Uploads are retried
-                automatically.
+                The last upload failed, so recent changes exist only on this host. First step: test
+                an upload with `etcd-warden doctor --cluster prod`, and check the destination's
+                bandwidth limit.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveCopyFailing.md
       - eval_time: 49m
         alertname: EtcdArchiveCopyFailing
@@ -102,8 +103,9 @@ tests:
               summary: >-
                 the continuous archive of etcd cluster prod is not being uploaded to tape
               description: >-
-                The last upload failed, or too many segments are waiting. Uploads are retried
-                automatically.
+                31 segments are waiting, so recent changes exist only on this host. First step: test
+                an upload with `etcd-warden doctor --cluster prod`, and check the destination's
+                bandwidth limit.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveCopyFailing.md
 
   - name: a destination has lost copies, or is behind although its copies work
@@ -165,16 +167,18 @@ tests:
               summary: >-
                 s3-eu has incomplete backups of etcd cluster prod
               description: >-
-                The destination has lost backups that cannot be uploaded again, or its latest
-                recovery point is too far behind the local archive.
+                The destination has lost backups, or is too far behind the local archive. First
+                step: see what it can restore with `etcd-warden backup ranges --cluster prod`, and
+                look for a lifecycle rule or job that deletes its files.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDestinationIncomplete.md
           - exp_labels: {severity: warning, etcd_cluster: prod, destination: tape}
             exp_annotations:
               summary: >-
                 tape has incomplete backups of etcd cluster prod
               description: >-
-                The destination has lost backups that cannot be uploaded again, or its latest
-                recovery point is too far behind the local archive.
+                The destination has lost backups, or is too far behind the local archive. First
+                step: see what it can restore with `etcd-warden backup ranges --cluster prod`, and
+                look for a lifecycle rule or job that deletes its files.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDestinationIncomplete.md
 
   - name: a mass deletion is reported for an hour, although only one replica has seen it
@@ -197,11 +201,11 @@ tests:
           - exp_labels: {severity: warning, etcd_cluster: prod}
             exp_annotations:
               summary: >-
-                an unusual number of keys in etcd cluster prod were deleted 0s ago
+                mass deletion in etcd cluster prod
               description: >-
-                `etcd-warden status` shows the command that previews the restore, and `etcd-warden
-                keys history --deleted --since 2h` lists all deletions. etcd-warden pins the state
-                before the deletion for seven days.
+                The deletion began 0s ago. etcd-warden pins the state before it for seven days.
+                First step: if this was a mistake, stop what is deleting the keys, and find the
+                pinned backup with `etcd-warden backup list --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMassDeletion.md
       - eval_time: 69m
         alertname: EtcdMassDeletion
@@ -209,10 +213,10 @@ tests:
           - exp_labels: {severity: warning, etcd_cluster: prod}
             exp_annotations:
               summary: >-
-                an unusual number of keys in etcd cluster prod were deleted 59m 0s ago
+                mass deletion in etcd cluster prod
               description: >-
-                `etcd-warden status` shows the command that previews the restore, and `etcd-warden
-                keys history --deleted --since 2h` lists all deletions. etcd-warden pins the state
-                before the deletion for seven days.
+                The deletion began 59m 0s ago. etcd-warden pins the state before it for seven days.
+                First step: if this was a mistake, stop what is deleting the keys, and find the
+                pinned backup with `etcd-warden backup list --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMassDeletion.md
       - {eval_time: 70m, alertname: EtcdMassDeletion, exp_alerts: []}

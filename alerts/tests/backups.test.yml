@@ -23,7 +23,8 @@ tests:
             exp_annotations:
               summary: etcd cluster prod has no backup
               description: >-
-                There is no backup to restore from. Run `etcd-warden backup take`.
+                There is no backup to restore from. First step: run `etcd-warden backup take
+                --cluster prod`, and fix any error that it reports.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupMissing.md
       # What does not exist is not old.
       - {eval_time: 75m, alertname: EtcdBackupTooOld, exp_alerts: []}
@@ -54,8 +55,8 @@ tests:
             exp_annotations:
               summary: the newest backup of etcd cluster prod is 1h 6m 0s old
               description: >-
-                The latest backup is older than the configured objective, or than the schedule
-                allows if there is no objective. Restoring it would lose all later writes.
+                That is more than the objective or the schedule allows. First step: run `etcd-warden
+                backup take --cluster prod`, and fix any error that it reports.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupTooOld.md
 
   - name: without an objective the schedule says how old the newest may be
@@ -78,8 +79,8 @@ tests:
             exp_annotations:
               summary: the newest backup of etcd cluster prod is 1h 4m 0s old
               description: >-
-                The latest backup is older than the configured objective, or than the schedule
-                allows if there is no objective. Restoring it would lose all later writes.
+                That is more than the objective or the schedule allows. First step: run `etcd-warden
+                backup take --cluster prod`, and fix any error that it reports.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupTooOld.md
 
   - name: a backup every half hour
@@ -138,9 +139,10 @@ tests:
             exp_annotations:
               summary: the last backup of etcd cluster prod failed
               description: >-
-                The backup started at 1970-01-01 00:10:00 +0000 UTC failed or was quarantined. See
-                etcdwarden_backup_failures_total for the stage and the etcd-warden log for the
-                error.
+                The backup started at 1970-01-01 00:10:00 +0000 UTC failed or was quarantined.
+                Earlier backups are kept. First step: fix the cause, which `etcd-warden doctor
+                --cluster prod` helps to find, and then run `etcd-warden backup take --cluster
+                prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupFailing.md
       - {eval_time: 41m, alertname: EtcdBackupFailing, exp_alerts: []}
       - {eval_time: 59m, alertname: EtcdBackupFailing, exp_alerts: []}
@@ -163,7 +165,7 @@ tests:
               summary: a scheduled backup of etcd cluster prod is 16m 0s late
               description: >-
                 The backup could not be queued. The backup directory is not writable, or the queue
-                is full.
+                is full. First step: run `etcd-warden doctor --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupScheduleLate.md
 
   - name: five seconds more than ten minutes are too late
@@ -180,7 +182,7 @@ tests:
               summary: a scheduled backup of etcd cluster prod is 15m 5s late
               description: >-
                 The backup could not be queued. The backup directory is not writable, or the queue
-                is full.
+                is full. First step: run `etcd-warden doctor --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupScheduleLate.md
 
   - name: nobody looked at all of the newest backup
@@ -227,7 +229,9 @@ tests:
               summary: the backup disk of etcd cluster prod has 2.999kiB of free space
               description: >-
                 The disk is full or nearly full, or old backups were just given up to make room.
-                Backups and the archive stop at `backup.disk.min_free`. Add space or shorten retention.
+                Backups and the archive stop before the disk fills up. First step: add space, or see
+                what retention keeps with `etcd-warden backup prune --dry-run --explain --cluster
+                prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupStoreLow.md
 
   - name: each replica's free space is compared with its own watermark
@@ -249,7 +253,9 @@ tests:
               summary: the backup disk of etcd cluster prod has 7.999kiB of free space
               description: >-
                 The disk is full or nearly full, or old backups were just given up to make room.
-                Backups and the archive stop at `backup.disk.min_free`. Add space or shorten retention.
+                Backups and the archive stop before the disk fills up. First step: add space, or see
+                what retention keeps with `etcd-warden backup prune --dry-run --explain --cluster
+                prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupStoreLow.md
 
   - name: giving up history notifies for an hour, although the disk has room again
@@ -282,7 +288,8 @@ tests:
               summary: all backups of etcd cluster prod are gone
               description: >-
                 Backups existed within the last day, but none are usable now. They were deleted or
-                quarantined, or their file system is not mounted.
+                quarantined, or their file system is not mounted. First step: check that the backup
+                disk is mounted, and then run `etcd-warden backup list --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupLost.md
       - {eval_time: 39m, alertname: EtcdBackupUnknown, exp_alerts: []}
 
@@ -316,6 +323,8 @@ tests:
             exp_annotations:
               summary: the backup directory of etcd cluster prod cannot be read
               description: >-
-                Backup status is unknown, so the other backup alerts for this cluster cannot fire.
+                The state of the backups is unknown. New backups fail, and the other backup alerts
+                cannot fire. First step: check the disk or file server of the backup directory with
+                `df` and `dmesg`, and the directory's permissions.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupUnknown.md
       - {eval_time: 40m, alertname: EtcdBackupLost, exp_alerts: []}

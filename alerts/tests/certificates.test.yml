@@ -46,7 +46,8 @@ tests:
                 the server_leaf certificate at https://10.0.0.11:2379 of etcd cluster prod expires soon
               description: >-
                 The certificate expires at 1970-01-15 00:00:00 +0000 UTC. New connections will fail
-                after that.
+                after that. First step: renew it; with kubeadm, see `kubeadm certs
+                check-expiration`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiring.md
       - {eval_time: 10m, alertname: EtcdCertificateExpiringSoon, exp_alerts: []}
 
@@ -85,7 +86,8 @@ tests:
                 the client certificate at https://10.0.0.11:2379 of etcd cluster prod must be renewed now
               description: >-
                 The certificate expires at 1970-01-03 00:00:00 +0000 UTC. New connections will fail
-                after that, which can take the cluster down.
+                after that, which can take the cluster down. First step: renew it; with kubeadm, see
+                `kubeadm certs check-expiration`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiringSoon.md
 
   - name: one that has expired already
@@ -113,7 +115,8 @@ tests:
                 the client certificate at https://10.0.0.11:2379 of etcd cluster prod must be renewed now
               description: >-
                 The certificate expires at 1970-01-01 00:00:00 +0000 UTC. New connections will fail
-                after that, which can take the cluster down.
+                after that, which can take the cluster down. First step: renew it; with kubeadm, see
+                `kubeadm certs check-expiration`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiringSoon.md
 
   - name: one that is renewed in time

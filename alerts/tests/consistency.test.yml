@@ -24,9 +24,9 @@ tests:
               summary: >-
                 the consistency check of etcd cluster prod is overdue
               description: >-
-                No check has succeeded recently, so inconsistent data could go
-                unnoticed. The check needs HashKV responses from a quorum, and the root role if
-                authentication is enabled.
+                No check has succeeded recently, so inconsistent data could go unnoticed. The check
+                needs HashKV responses from a quorum, and the root role if authentication is
+                enabled. First step: run `etcd-warden endpoint hashkv --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashCheckStale.md
 
   - name: a restart does not hide that the checks have stopped

@@ -60,8 +60,9 @@ tests:
             exp_annotations:
               summary: the newest copy of etcd cluster prod at s3-eu is too old
               description: >-
-                The destination lags the latest local backup by more than the objective. Losing the
-                backup host would lose all newer backups.
+                The destination is 1h 0m 1s behind the latest local backup, and losing the backup
+                host would lose all newer ones. First step: test an upload with `etcd-warden doctor
+                --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupCopyTooOld.md
 
   - name: where there is nothing to copy no copy is behind

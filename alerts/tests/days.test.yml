@@ -52,8 +52,8 @@ tests:
             exp_annotations:
               summary: the newest backup of etcd cluster prod is 1d 4h 0m 0s old
               description: >-
-                The latest backup is older than the configured objective, or than the schedule
-                allows if there is no objective. Restoring it would lose all later writes.
+                That is more than the objective or the schedule allows. First step: run `etcd-warden
+                backup take --cluster prod`, and fix any error that it reports.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupTooOld.md
 
   - name: a few minutes more are too old
@@ -69,8 +69,8 @@ tests:
             exp_annotations:
               summary: the newest backup of etcd cluster prod is 1d 3h 6m 40s old
               description: >-
-                The latest backup is older than the configured objective, or than the schedule
-                allows if there is no objective. Restoring it would lose all later writes.
+                That is more than the objective or the schedule allows. First step: run `etcd-warden
+                backup take --cluster prod`, and fix any error that it reports.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupTooOld.md
 
   - name: after a week the large backup of before is forgotten
@@ -110,7 +110,8 @@ tests:
               summary: all backups of etcd cluster prod are gone
               description: >-
                 Backups existed within the last day, but none are usable now. They were deleted or
-                quarantined, or their file system is not mounted.
+                quarantined, or their file system is not mounted. First step: check that the backup
+                disk is mounted, and then run `etcd-warden backup list --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupLost.md
       - eval_time: 20h
         alertname: EtcdWardenDown
@@ -119,9 +120,9 @@ tests:
             exp_annotations:
               summary: 'the state of etcd is unknown for prod: etcd-warden at a cannot be scraped'
               description: >-
-                No other instance monitors these clusters. If the host is down, so is any etcd
-                member on it. Run `etcd-warden status` on another machine, and see `etcd-warden help
-                EtcdWardenDown`.
+                No other instance monitors these clusters, and backups may have stopped. If the host
+                is down, so is any etcd member on it. First step: run `etcd-warden status` on a
+                member's host, and then check the etcd-warden service or pod and its log.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenDown.md
       - {eval_time: 27h, alertname: EtcdBackupLost, exp_alerts: []}
     promql_expr_test:
@@ -164,18 +165,18 @@ tests:
               summary: >-
                 the consistency check of etcd cluster prod is overdue
               description: >-
-                No check has succeeded recently, so inconsistent data could go
-                unnoticed. The check needs HashKV responses from a quorum, and the root role if
-                authentication is enabled.
+                No check has succeeded recently, so inconsistent data could go unnoticed. The check
+                needs HashKV responses from a quorum, and the root role if authentication is
+                enabled. First step: run `etcd-warden endpoint hashkv --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashCheckStale.md
           - exp_labels: {severity: warning, etcd_cluster: often}
             exp_annotations: &EtcdHashCheckStale2
               summary: >-
                 the consistency check of etcd cluster often is overdue
               description: >-
-                No check has succeeded recently, so inconsistent data could go
-                unnoticed. The check needs HashKV responses from a quorum, and the root role if
-                authentication is enabled.
+                No check has succeeded recently, so inconsistent data could go unnoticed. The check
+                needs HashKV responses from a quorum, and the root role if authentication is
+                enabled. First step: run `etcd-warden endpoint hashkv --cluster often`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashCheckStale.md
       - eval_time: 216h
         alertname: EtcdHashCheckStale
@@ -196,9 +197,9 @@ tests:
               summary: >-
                 the consistency check of etcd cluster rare is overdue
               description: >-
-                No check has succeeded recently, so inconsistent data could go
-                unnoticed. The check needs HashKV responses from a quorum, and the root role if
-                authentication is enabled.
+                No check has succeeded recently, so inconsistent data could go unnoticed. The check
+                needs HashKV responses from a quorum, and the root role if authentication is
+                enabled. First step: run `etcd-warden endpoint hashkv --cluster rare`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashCheckStale.md
 
   - name: the longest gap between two drills counts for a week after it was the next one
@@ -222,8 +223,8 @@ tests:
             exp_annotations:
               summary: no restore drill of etcd cluster prod has succeeded for 7.1 intervals
               description: >-
-                No drill has succeeded on schedule, so recent backups are
-                untested.
+                No drill has succeeded on schedule, so recent backups are untested. First step: run
+                `etcd-warden drill latest --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreDrillOverdue.md
 
   - name: the certificate warning keeps firing while the endpoint is down
@@ -263,5 +264,6 @@ tests:
                 the server_leaf certificate at https://10.0.0.11:2379 of etcd cluster prod expires soon
               description: >-
                 The certificate expires at 1970-01-11 00:00:00 +0000 UTC. New connections will fail
-                after that.
+                after that. First step: renew it; with kubeadm, see `kubeadm certs
+                check-expiration`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiring.md

@@ -42,8 +42,8 @@ tests:
             exp_annotations:
               summary: no restore drill of etcd cluster prod has succeeded for 5.1 intervals
               description: >-
-                No drill has succeeded on schedule, so recent backups are
-                untested.
+                No drill has succeeded on schedule, so recent backups are untested. First step: run
+                `etcd-warden drill latest --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreDrillOverdue.md
 
   - name: drills of one replica succeeded, and have stopped; the other never had one
@@ -80,8 +80,8 @@ tests:
             exp_annotations:
               summary: no restore drill of etcd cluster prod has succeeded for 5.1 intervals
               description: >-
-                No drill has succeeded on schedule, so recent backups are
-                untested.
+                No drill has succeeded on schedule, so recent backups are untested. First step: run
+                `etcd-warden drill latest --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreDrillOverdue.md
 
   - name: a restore takes as long as it may, and then a second more

@@ -34,9 +34,9 @@ tests:
             exp_annotations:
               summary: 'the state of etcd is unknown for prod: etcd-warden at a cannot be scraped'
               description: >-
-                No other instance monitors these clusters. If the host is down, so is any etcd
-                member on it. Run `etcd-warden status` on another machine, and see `etcd-warden help
-                EtcdWardenDown`.
+                No other instance monitors these clusters, and backups may have stopped. If the host
+                is down, so is any etcd member on it. First step: run `etcd-warden status` on a
+                member's host, and then check the etcd-warden service or pod and its log.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenDown.md
       - {eval_time: 30m, alertname: EtcdWardenInstanceDown, exp_alerts: []}
       - {eval_time: 60m, alertname: EtcdWardenAbsent, exp_alerts: []}
@@ -65,7 +65,8 @@ tests:
                 Prometheus is not scraping etcd-warden
               description: >-
                 Prometheus has no etcd-warden target, or none at this site. Only the alerts on
-                native etcd metrics can fire.
+                native etcd metrics can fire. First step: look for the scrape job or ServiceMonitor
+                on Prometheus's targets page.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenAbsent.md
       - {eval_time: 40m, alertname: EtcdWardenDown, exp_alerts: []}
 
@@ -151,6 +152,8 @@ tests:
                 credentials
               description: >-
                 etcd returns permission_denied. Some metrics are missing, and backups may fail.
+                First step: check etcd-warden's user, password and role with `etcd-warden doctor
+                --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenAuthFailing.md
 
   - name: a user that is refused every four minutes
@@ -177,7 +180,9 @@ tests:
                 endpoint https://10.0.0.11:2379 of etcd cluster prod requires valid
                 credentials
               description: >-
-                etcd returns unauthenticated. Some metrics are missing, and backups may fail.
+                etcd returns unauthenticated. Some metrics are missing, and backups may fail. First
+                step: check etcd-warden's user, password and role with `etcd-warden doctor --cluster
+                prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenAuthFailing.md
       - eval_time: 20m
         alertname: EtcdWardenScrapesRejected
@@ -262,8 +267,9 @@ tests:
               summary: >-
                 etcd-warden at a failed to reload its configuration
               description: >-
-                etcd-warden is still using the previous configuration, and will not start again
-                until the file is fixed.
+                etcd-warden is still using the previous configuration. Do not restart it, because it
+                will not start until the file is fixed. First step: find the error with `etcd-warden
+                check-config /etc/etcd-warden/etcd-warden.yaml`, or in its log.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenConfigReloadFailed.md
 
   - name: a configuration that was refused, and soon mended

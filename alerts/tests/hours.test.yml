@@ -56,8 +56,9 @@ tests:
             exp_annotations:
               summary: the newest copy of etcd cluster prod at s3-eu is too old
               description: >-
-                The destination lags the latest local backup by more than the objective. Losing the
-                backup host would lose all newer backups.
+                The destination is 1d 2h 0m 1s behind the latest local backup, and losing the backup
+                host would lose all newer ones. First step: test an upload with `etcd-warden doctor
+                --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupCopyTooOld.md
 
   - name: a tenth of the quota in free pages is not too much, and one byte more is
@@ -220,7 +221,8 @@ tests:
             exp_annotations:
               summary: no backup of etcd cluster prod was ever copied to tape
               description: >-
-                Uploads are pending, and the destination has no backups yet.
+                Uploads are pending, and the destination has no backups yet. First step: test an
+                upload with `etcd-warden doctor --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupCopyMissing.md
 
   - name: a cluster was taken out of the configuration, and is forgotten after six hours

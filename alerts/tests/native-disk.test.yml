@@ -44,9 +44,9 @@ tests:
             exp_annotations: &EtcdWalFsyncSlow
               summary: member m1 of etcd cluster prod has slow WAL fsyncs
               description: >-
-                Over 1% of the fsyncs exceed `limits.slow_sync` (default 500ms), or several take
-                over 2 seconds. The cluster is available, but requests may be slow. First step:
-                check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.
+                1% of the fsyncs take over 509.4ms. The cluster is available, but requests may be
+                slow. First step: check for I/O contention with `iostat -x 1`; etcd needs fsync
+                latency below 10 ms.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncSlow.md
       - eval_time: 33m
         alertname: EtcdWalFsyncSlow
@@ -91,9 +91,9 @@ tests:
             exp_annotations:
               summary: member m1 of etcd cluster prod has slow WAL fsyncs
               description: >-
-                Over 1% of the fsyncs exceed `limits.slow_sync` (default 500ms), or several take
-                over 2 seconds. The cluster is available, but requests may be slow. First step:
-                check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.
+                1% of the fsyncs take over 768ms. The cluster is available, but requests may be
+                slow. First step: check for I/O contention with `iostat -x 1`; etcd needs fsync
+                latency below 10 ms.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncSlow.md
 
   - name: fsync takes a second for twenty minutes
@@ -131,7 +131,8 @@ tests:
               summary: member m1 of etcd cluster prod waits 1.019s for its disk
               description: >-
                 The 99th percentile of WAL fsync latency is high enough to cause missed heartbeats
-                and leader elections.
+                and leader elections. First step: check the member's disk with `iostat -x 1`. If the
+                member is the leader, move leadership to another one.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncVerySlow.md
       - eval_time: 33m
         alertname: EtcdWalFsyncVerySlow
@@ -146,17 +147,17 @@ tests:
             exp_annotations:
               summary: member m1 of etcd cluster prod has slow WAL fsyncs
               description: >-
-                Over 1% of the fsyncs exceed `limits.slow_sync` (default 500ms), or several take
-                over 2 seconds. The cluster is available, but requests may be slow. First step:
-                check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.
+                1% of the fsyncs take over 1.019s. The cluster is available, but requests may be
+                slow. First step: check for I/O contention with `iostat -x 1`; etcd needs fsync
+                latency below 10 ms.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncSlow.md
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a2, member: m2, job: etcd}
             exp_annotations:
               summary: member m2 of etcd cluster prod has slow WAL fsyncs
               description: >-
-                Over 1% of the fsyncs exceed `limits.slow_sync` (default 500ms), or several take
-                over 2 seconds. The cluster is available, but requests may be slow. First step:
-                check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.
+                1% of the fsyncs take over 1s. The cluster is available, but requests may be slow.
+                First step: check for I/O contention with `iostat -x 1`; etcd needs fsync latency
+                below 10 ms.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncSlow.md
 
   - name: commits take a quarter of a second for twenty minutes
@@ -193,9 +194,9 @@ tests:
             exp_annotations: &EtcdBackendCommitSlow
               summary: member m1 of etcd cluster prod is slow to commit to its database
               description: >-
-                Over 1% of the commits exceed `limits.slow_commit` (default 250ms), or several take
-                over 2 seconds. The cluster is available, but requests may be slow. First step:
-                check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.
+                1% of the commits take over 254.7ms. The cluster is available, but requests may be
+                slow. First step: check for I/O contention with `iostat -x 1`; etcd needs fsync
+                latency below 10 ms.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackendCommitSlow.md
       - eval_time: 33m
         alertname: EtcdBackendCommitSlow
@@ -264,9 +265,8 @@ tests:
               summary: >-
                 member m1 of etcd cluster prod handles requests slowly
               description: >-
-                More than `limits.slow_requests_per_minute` (default 6) take over 100ms. The cluster
-                is available, but requests may be slow. First step: search the member's log for
-                "took too long".
+                0.10 requests per second take over 100ms. The cluster is available, but requests may
+                be slow. First step: search the member's log for "took too long".
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdSlowApplies.md
       - eval_time: 30m
         alertname: EtcdSlowApplies

@@ -59,9 +59,9 @@ tests:
               summary: >-
                 member node-1:2381 has slow WAL fsyncs
               description: >-
-                Over 1% of the fsyncs exceed `limits.slow_sync` (default 500ms), or several take
-                over 2 seconds. The cluster is available, but requests may be slow. First step:
-                check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.
+                1% of the fsyncs take over 750ms. The cluster is available, but requests may be
+                slow. First step: check for I/O contention with `iostat -x 1`; etcd needs fsync
+                latency below 10 ms.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncSlow.md
 
   - name: a member without a leader pages when the daemon is gone
@@ -83,6 +83,6 @@ tests:
               summary: member 10.0.0.11:2381 has no leader
               description: >-
                 The member cannot serve writes or linearizable reads because it is partitioned or
-                quorum is lost. No diagnosis is available while etcd-warden is not scraped. Run
-                `etcd-warden status` on the member's host.
+                quorum is lost. No diagnosis is available while etcd-warden is not scraped. First
+                step: run `etcd-warden status` on the member's host.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoLeader.md

@@ -59,9 +59,8 @@ tests:
             exp_annotations: &EtcdGrpcSlow
               summary: Range calls are slow on member m2 of etcd cluster prod
               description: >-
-                Over 1% of the calls to one method exceed `limits.slow_call` (default 500ms). etcd
-                reports this only with --metrics=extensive. The cluster is available, but requests
-                may be slow. First step: search the member's log for "took too long".
+                1% of the calls take over 509.4ms. The cluster is available, but requests may be
+                slow. First step: search the member's log for "took too long".
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcSlow.md
       - eval_time: 33m
         alertname: EtcdGrpcSlow
@@ -125,9 +124,8 @@ tests:
             exp_annotations:
               summary: Range calls are slow on member m2 of etcd cluster prod
               description: >-
-                Over 1% of the calls to one method exceed `limits.slow_call` (default 500ms). etcd
-                reports this only with --metrics=extensive. The cluster is available, but requests
-                may be slow. First step: search the member's log for "took too long".
+                1% of the calls take over 4.096s. The cluster is available, but requests may be
+                slow. First step: search the member's log for "took too long".
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcSlow.md
 
   - name: what is slow by nature, and streams
@@ -248,7 +246,7 @@ tests:
             exp_annotations: &EtcdProposalsFailing
               summary: writes are failing on member m1 of etcd cluster prod
               description: >-
-                Over 5 Raft proposals in five minutes have timed out or found no leader. Some client
+                6 Raft proposals in five minutes have timed out or found no leader. Some client
                 requests are failing. First step: run `etcd-warden status --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsFailing.md
       - eval_time: 50m
@@ -281,7 +279,6 @@ tests:
               summary: >-
                 writes are queuing up on member m1 of etcd cluster prod
               description: >-
-                Over 100 writes are pending, because they arrive faster than the cluster can commit
-                them. The cluster is available, but requests may be slow. First step: run
-                `etcd-warden status --cluster prod`.
+                101 writes are pending. The cluster is available, but requests may be slow. First
+                step: run `etcd-warden status --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsPending.md

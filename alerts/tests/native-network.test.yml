@@ -39,9 +39,8 @@ tests:
             exp_annotations: &EtcdPeerRoundTripSlow
               summary: the round trip from member m1 of etcd cluster prod to member a2 is slow
               description: >-
-                Over 1% of the round trips exceed `limits.slow_round_trip` (default 150ms). Raise it
-                for a multi-region cluster. The cluster is available, but requests may be slow.
-                First step: check the network between the two members.
+                1% of the round trips take over 151.5ms. The cluster is available, but requests may
+                be slow. First step: check the network between the two members.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerRoundTripSlow.md
       - eval_time: 33m
         alertname: EtcdPeerRoundTripSlow
@@ -71,9 +70,8 @@ tests:
               summary: >-
                 member m1 of etcd cluster prod is failing to send messages to member a2
               description: >-
-                Over 0.1 Raft messages per second cannot be sent. The peer is down, the network is
-                partitioned, or a firewall blocks one direction. The cluster is available, but
-                requests may be slow. First step: check the network between the two members.
+                0.10 Raft messages per second cannot be sent. The cluster is available, but requests
+                may be slow. First step: check the network between the two members.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md
       - eval_time: 30m
         alertname: EtcdPeerSendFailing
@@ -103,9 +101,8 @@ tests:
               summary: >-
                 member c1 of etcd cluster clone is failing to send messages to member a2
               description: >-
-                Over 0.1 Raft messages per second cannot be sent. The peer is down, the network is
-                partitioned, or a firewall blocks one direction. The cluster is available, but
-                requests may be slow. First step: check the network between the two members.
+                1.00 Raft messages per second cannot be sent. The cluster is available, but requests
+                may be slow. First step: check the network between the two members.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md
 
   - name: four fifths of the files are not too many, and one more is

@@ -50,8 +50,8 @@ tests:
               summary: >-
                 Put calls are failing on member m2 of etcd cluster prod
               description: >-
-                Over `limits.failed_calls_percent` (default 1) of the calls to one method fail. Some
-                client requests are failing. First step: run `etcd-warden status --cluster prod`.
+                1.01% of the calls fail. Some client requests are failing. First step: run
+                `etcd-warden status --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrors.md
       - eval_time: 33m
         alertname: EtcdGrpcErrors
@@ -108,9 +108,8 @@ tests:
               summary: >-
                 many Put calls are failing on member m2 of etcd cluster prod
               description: >-
-                Over five times `limits.failed_calls_percent` (default 1) of the calls to one method
-                fail. Some client requests are failing. First step: run `etcd-warden status
-                --cluster prod`.
+                5.05% of the calls fail. Some client requests are failing. First step: run
+                `etcd-warden status --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrorsHigh.md
       - eval_time: 33m
         alertname: EtcdGrpcErrorsHigh
@@ -193,8 +192,8 @@ tests:
               summary: >-
                 Put calls are failing on member m2 of etcd cluster prod
               description: >-
-                Over `limits.failed_calls_percent` (default 1) of the calls to one method fail. Some
-                client requests are failing. First step: run `etcd-warden status --cluster prod`.
+                100% of the calls fail. Some client requests are failing. First step: run
+                `etcd-warden status --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrors.md
       - eval_time: 60m
         alertname: EtcdGrpcErrorsHigh
@@ -212,9 +211,8 @@ tests:
               summary: >-
                 many Put calls are failing on member m2 of etcd cluster prod
               description: >-
-                Over five times `limits.failed_calls_percent` (default 1) of the calls to one method
-                fail. Some client requests are failing. First step: run `etcd-warden status
-                --cluster prod`.
+                100% of the calls fail. Some client requests are failing. First step: run
+                `etcd-warden status --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrorsHigh.md
 
   - name: a restart sets the counters to nothing

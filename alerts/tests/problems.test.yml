@@ -31,58 +31,6 @@ tests:
         exp_samples:
           - {labels: '{alertname="EtcdQuorumLost", etcd_cluster="prod", team="dba"}', value: 1}
 
-  - name: a more precise cause changes the text, but does not start a new alert
-    interval: 1m
-    input_series:
-      - series: >-
-          etcdwarden_problem{etcd_cluster="prod", instance="a", alert="EtcdMemberNotWorking",
-          confirmed="true", basis="current", member_id="a3", member="m3",
-          address="https://10.0.0.13:2379"}
-        values: '5 5 11x5'
-    alert_rule_test:
-      - eval_time: 1m
-        alertname: EtcdMemberNotWorking
-        exp_alerts:
-          - exp_labels:
-              severity: critical
-              member: m3
-              address: 'https://10.0.0.13:2379'
-              alert: EtcdMemberNotWorking
-              backup: 'true'
-              etcd_cluster: prod
-              member_id: a3
-            exp_annotations:
-              summary: >-
-                member m3 (https://10.0.0.13:2379) of etcd cluster prod is reachable but cannot
-                serve reads: reads fail for no local reason
-              description: >-
-                Reads through this member fail or take over 3 seconds, or it refuses new
-                connections. Clients of this member hang or must fail over. First step: check the
-                disks and logs of this member and the leader, and the network between them.
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotWorking.md
-      - eval_time: 2m
-        alertname: EtcdMemberNotWorking
-        exp_alerts:
-          - exp_labels:
-              severity: critical
-              member: m3
-              address: 'https://10.0.0.13:2379'
-              alert: EtcdMemberNotWorking
-              backup: 'true'
-              etcd_cluster: prod
-              member_id: a3
-            exp_annotations:
-              summary: >-
-                member m3 (https://10.0.0.13:2379) of etcd cluster prod is reachable but cannot
-                serve reads: a disk is hung
-              description: >-
-                Reads through this member fail or take over 3 seconds, or it refuses new
-                connections. Clients of this member hang or must fail over. First step: check the
-                member's disk with `dmesg` and `iostat -x 1`.
-
-
-              runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotWorking.md
-
   - name: replicas that see one outage differently page once
     interval: 1m
     input_series:
@@ -288,6 +236,7 @@ tests:
               summary: etcd-warden is older than its alert rules
               description: >-
                 No instance exports the diagnosis that these rules select, so an etcd outage would
-                go unreported. Upgrade etcd-warden, or install the rules of the running version.
+                go unreported. First step: upgrade etcd-warden, or install the rules of the running
+                version.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenOutdated.md
       - {eval_time: 16m, alertname: EtcdWardenOutdated, exp_alerts: []}

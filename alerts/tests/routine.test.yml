@@ -78,7 +78,9 @@ tests:
               summary: the backup disk of etcd cluster prod has 0B of free space
               description: >-
                 The disk is full or nearly full, or old backups were just given up to make room.
-                Backups and the archive stop at `backup.disk.min_free`. Add space or shorten retention.
+                Backups and the archive stop before the disk fills up. First step: add space, or see
+                what retention keeps with `etcd-warden backup prune --dry-run --explain --cluster
+                prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupStoreLow.md
 
   - name: a smaller backup matters only if it has also lost keys

@@ -42,9 +42,9 @@ tests:
             exp_annotations:
               summary: 'the state of etcd is unknown for prod: etcd-warden at prod cannot be scraped'
               description: >-
-                No other instance monitors these clusters. If the host is down, so is any etcd
-                member on it. Run `etcd-warden status` on another machine, and see `etcd-warden help
-                EtcdWardenDown`.
+                No other instance monitors these clusters, and backups may have stopped. If the host
+                is down, so is any etcd member on it. First step: run `etcd-warden status` on a
+                member's host, and then check the etcd-warden service or pod and its log.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenDown.md
 
   - name: an endpoint that hangs costs the whole budget

@@ -86,7 +86,8 @@ tests:
               summary: the client certificate of etcd cluster prod must be renewed now
               description: >-
                 The certificate expires at 1970-01-03 00:00:00 +0000 UTC. New connections will fail
-                after that, which can take the cluster down.
+                after that, which can take the cluster down. First step: renew it; with kubeadm, see
+                `kubeadm certs check-expiration`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiringSoon.md
 
   - name: an expired one that keeps everybody out is no better for being out of sight
@@ -127,7 +128,8 @@ tests:
                 the server_leaf certificate at https://10.0.0.11:2379 of etcd cluster prod must be renewed now
               description: >-
                 The certificate expires at 1970-01-01 02:00:00 +0000 UTC. New connections will fail
-                after that, which can take the cluster down.
+                after that, which can take the cluster down. First step: renew it; with kubeadm, see
+                `kubeadm certs check-expiration`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiringSoon.md
       - eval_time: 190m
         alertname: EtcdCertificateExpiringSoon
@@ -188,7 +190,8 @@ tests:
                 the server_leaf certificate at https://10.0.0.11:2379 of etcd cluster prod must be renewed now
               description: >-
                 The certificate expires at 1970-01-02 00:00:00 +0000 UTC. New connections will fail
-                after that, which can take the cluster down.
+                after that, which can take the cluster down. First step: renew it; with kubeadm, see
+                `kubeadm certs check-expiration`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiringSoon.md
       - {eval_time: 27h, alertname: EtcdCertificateExpiring, exp_alerts: []}
       - {eval_time: 27h, alertname: EtcdCertificateExpiringSoon, exp_alerts: []}

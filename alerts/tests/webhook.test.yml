@@ -43,7 +43,8 @@ tests:
               summary: etcd-warden at a has received no heartbeat for 21m 0s
               description: >-
                 The always-firing heartbeat alert is not reaching the webhook from Prometheus and
-                Alertmanager, so alerts cannot trigger backups.
+                Alertmanager, so alerts cannot trigger backups. First step: check that Alertmanager
+                has the Watchdog alert, and routes it to the webhook.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenHeartbeatMissing.md
 
   - name: ten seconds more than a quarter of an hour are too long
@@ -60,7 +61,8 @@ tests:
               summary: etcd-warden at a has received no heartbeat for 20m 10s
               description: >-
                 The always-firing heartbeat alert is not reaching the webhook from Prometheus and
-                Alertmanager, so alerts cannot trigger backups.
+                Alertmanager, so alerts cannot trigger backups. First step: check that Alertmanager
+                has the Watchdog alert, and routes it to the webhook.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenHeartbeatMissing.md
 
   - name: a heartbeat every ten minutes
@@ -98,7 +100,8 @@ tests:
               summary: etcd-warden at a has received no heartbeat for 20m 50s
               description: >-
                 The always-firing heartbeat alert is not reaching the webhook from Prometheus and
-                Alertmanager, so alerts cannot trigger backups.
+                Alertmanager, so alerts cannot trigger backups. First step: check that Alertmanager
+                has the Watchdog alert, and routes it to the webhook.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenHeartbeatMissing.md
 
   - name: the heartbeat of one replica counts for the other for fifteen minutes
@@ -131,14 +134,16 @@ tests:
               summary: etcd-warden at a has received no heartbeat for 20m 10s
               description: >-
                 The always-firing heartbeat alert is not reaching the webhook from Prometheus and
-                Alertmanager, so alerts cannot trigger backups.
+                Alertmanager, so alerts cannot trigger backups. First step: check that Alertmanager
+                has the Watchdog alert, and routes it to the webhook.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenHeartbeatMissing.md
           - exp_labels: {severity: warning, job: warden, instance: b}
             exp_annotations:
               summary: etcd-warden at b has received no heartbeat for 29m 0s
               description: >-
                 The always-firing heartbeat alert is not reaching the webhook from Prometheus and
-                Alertmanager, so alerts cannot trigger backups.
+                Alertmanager, so alerts cannot trigger backups. First step: check that Alertmanager
+                has the Watchdog alert, and routes it to the webhook.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenHeartbeatMissing.md
 
   - name: three replicas behind one address, of which the third never gets the heartbeat
@@ -170,21 +175,24 @@ tests:
               summary: etcd-warden at a has received no heartbeat for 21m 0s
               description: >-
                 The always-firing heartbeat alert is not reaching the webhook from Prometheus and
-                Alertmanager, so alerts cannot trigger backups.
+                Alertmanager, so alerts cannot trigger backups. First step: check that Alertmanager
+                has the Watchdog alert, and routes it to the webhook.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenHeartbeatMissing.md
           - exp_labels: {severity: warning, job: warden, instance: b}
             exp_annotations:
               summary: etcd-warden at b has received no heartbeat for 31m 0s
               description: >-
                 The always-firing heartbeat alert is not reaching the webhook from Prometheus and
-                Alertmanager, so alerts cannot trigger backups.
+                Alertmanager, so alerts cannot trigger backups. First step: check that Alertmanager
+                has the Watchdog alert, and routes it to the webhook.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenHeartbeatMissing.md
           - exp_labels: {severity: warning, job: warden, instance: c}
             exp_annotations:
               summary: etcd-warden at c has received no heartbeat for 1h 1m 0s
               description: >-
                 The always-firing heartbeat alert is not reaching the webhook from Prometheus and
-                Alertmanager, so alerts cannot trigger backups.
+                Alertmanager, so alerts cannot trigger backups. First step: check that Alertmanager
+                has the Watchdog alert, and routes it to the webhook.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenHeartbeatMissing.md
 
   - name: answers that are no success, each code by itself

@@ -64,6 +64,8 @@ class ExistingStack(StackTest):
         self.keep_running(20)
         pages = [("dba", "EtcdQuorumLost"), ("on-call", STOCK_ALERT)]
         self.assertEqual(pages, self.delivered(severity="critical"))
+        down = ", ".join(member.name for member in self.cluster.members[1:])
+        self.assertIn(f"has lost its quorum: connections fail ({down})", "\n".join(self.inbox.texts))
         # Our Watchdog has the same labels, so Alertmanager merges the two.
         others = {each for each in self.delivered() if not each[1].lower().startswith("etcd")}
         expected = {
@@ -123,6 +125,7 @@ class ExistingStack(StackTest):
                 self.cluster.etcdctl("put", f"/filler/{number}", "x" * 100_000)
         self.await_delivery("EtcdAlarmNoSpace")
         self.assertIn(("dba", "EtcdAlarmNoSpace"), self.delivered(severity="critical"))
+        self.assertRegex("\n".join(self.inbox.texts), r"Diagnosis: .* NOSPACE alarm on \w+")
 
 
 if __name__ == "__main__":

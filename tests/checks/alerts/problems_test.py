@@ -69,6 +69,16 @@ class Problems(unittest.TestCase):
             with self.subTest(name):
                 self.evaluate([*records, rule], step, series, checks)
 
+    def test_every_quoted_text_is_one_that_the_daemon_exports(self) -> None:
+        sources = [ROOT / "exporter/collector/problems.cc", ROOT / "exporter/health/backup_problems.cc"]
+        code = "".join(source.read_text() for source in sources)
+        exported = set(TABLE["alerts"]) | set(re.findall(r'"(Etcd\w+)"', code))
+        for rule in RULES:
+            for text in rule.get("annotations", {}).values():
+                self.assertLessEqual(set(re.findall(r"alert='(\w+)'", text)), exported)
+                for label in re.findall(r"\{\{ (?:with )?\.([a-z_]+) \}\}", text):
+                    self.assertIn(f'{{"{label}", ', code)
+
     def test_a_recorded_page_raises_only_the_alert_of_its_incident(self) -> None:
         for page, alerts in {"healthy-3.6": [], "hung-disk": ["EtcdMemberNotWorking"]}.items():
             text = (ROOT / f"tests/unit/golden/{page}.txt").read_text()

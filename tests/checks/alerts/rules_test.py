@@ -132,7 +132,7 @@ class Rules(unittest.TestCase):
                 self.assertRegex(line, r"^[^#]* [\d.]+ # threshold: \w+$")
 
     def test_stay_small_enough_to_review(self) -> None:
-        self.assertLessEqual(sum((ALERTS / name).stat().st_size for name in RULE_FILES), 100_000)
+        self.assertLessEqual(sum((ALERTS / name).stat().st_size for name in RULE_FILES), 115_000)
         lengths = [len(alert["expr"]) for alert in alerts()]
         self.assertLessEqual(statistics.median(lengths), 160)
         self.assertLessEqual(max(lengths), 600)
@@ -142,10 +142,20 @@ class Rules(unittest.TestCase):
             for group in load(ALERTS / name)["groups"]:
                 self.assertLessEqual(len(group["rules"]), 20, group["name"])
 
-    def test_no_annotation_runs_a_query(self) -> None:
+    def test_an_annotation_runs_at_most_the_query_for_the_daemons_text(self) -> None:
         for alert in alerts():
-            self.assertNotRegex(str(alert["annotations"]), r"\{\{[^}]*\bquery\b")
+            for text in alert["annotations"].values():
+                queries = re.findall(r"\{\{- range printf (.*?) \$m \| query \}\}", text)
+                self.assertIn(queries, ([], ['"topk(1, etcdwarden_problem_info{%s})"']))
+                self.assertEqual(len(queries), len(re.findall(r"\bquery\b", text)), text)
             self.assertNotIn("{{", alert["annotations"]["runbook_url"])
+
+    def test_every_page_has_a_first_step_and_no_text_cites_a_limit(self) -> None:
+        for alert in alerts():
+            description = alert["annotations"]["description"]
+            self.assertNotIn("`limits", description)
+            if alert["labels"]["severity"] == "critical" and "# Deprecated" not in alert["expr"]:
+                self.assertIn("First step: ", description, alert["alert"])
 
     def test_nothing_current_uses_what_is_deprecated(self) -> None:
         old = [rule for rule in rules() if rule["expr"].startswith("# Deprecated")]
