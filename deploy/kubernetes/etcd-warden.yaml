@@ -156,6 +156,8 @@ spec:
             value: "true"
           - name: ETCD_WARDEN_NODE_TOOLS
             value: /opt/etcd-warden
+          - name: ETCD_WARDEN_POD_COMMAND
+            value: kubectl -n etcd-warden exec deployment/etcd-warden -- etcd-warden
           image: registry.example.com/etcd-warden:0.1.0
           imagePullPolicy: IfNotPresent
           name: install-node-tools
@@ -204,6 +206,8 @@ spec:
               value: "true"
             - name: ETCD_WARDEN_NODE_TOOLS
               value: /opt/etcd-warden
+            - name: ETCD_WARDEN_POD_COMMAND
+              value: kubectl -n etcd-warden exec deployment/etcd-warden -- etcd-warden
           ports:
             - {name: http, containerPort: 12379, protocol: TCP}
           livenessProbe:
