@@ -49,7 +49,8 @@ tests:
             exp_annotations:
               summary: member m3 of etcd cluster prod will reach its database quota within 1d
               description: >-
-                This forecast is based on the growth rate over the last 6h.
+                This forecast is based on the growth rate over the last 6h. First step: see what
+                uses the space with `etcd-warden keys top --space --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaProjected.md
 
   - name: growth that has ended an hour ago, in a file of half the quota, and beyond half of it
@@ -90,13 +91,15 @@ tests:
             exp_annotations: &EtcdQuotaProjected2
               summary: member m1 of etcd cluster prod will reach its database quota within 1d
               description: >-
-                This forecast is based on the growth rate over the last 6h.
+                This forecast is based on the growth rate over the last 6h. First step: see what
+                uses the space with `etcd-warden keys top --space --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaProjected.md
           - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a3, member: m3}
             exp_annotations: &EtcdQuotaProjected3
               summary: member m3 of etcd cluster prod will reach its database quota within 1d
               description: >-
-                This forecast is based on the growth rate over the last 6h.
+                This forecast is based on the growth rate over the last 6h. First step: see what
+                uses the space with `etcd-warden keys top --space --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaProjected.md
       - eval_time: 6h45m
         alertname: EtcdQuotaProjected
