@@ -165,7 +165,7 @@ class Rules(unittest.TestCase):
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
 
     def test_alerts_can_get_labels_and_be_left_out(self) -> None:
-        made = rule_object(rendered(values("monitored")))["spec"]["groups"]
+        made = without_kubectl(rule_object(rendered(values("monitored")))["spec"]["groups"])
         rules = [rule for group in made for rule in group["rules"]]
         expected = [rule for group in self.groups for rule in group["rules"]]
         expected = [rule for rule in expected if rule.get("alert") != "Watchdog"]

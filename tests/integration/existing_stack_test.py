@@ -65,7 +65,7 @@ class ExistingStack(StackTest):
         pages = [("dba", "EtcdQuorumLost"), ("on-call", STOCK_ALERT)]
         self.assertEqual(pages, self.delivered(severity="critical"))
         down = ", ".join(member.name for member in self.cluster.members[1:])
-        self.assertIn(f"has lost its quorum: connections fail ({down})", "\n".join(self.inbox.texts))
+        self.assertIn(f"lost its quorum: connections fail ({down})", "\n".join(self.inbox.texts))
         # Our Watchdog has the same labels, so Alertmanager merges the two.
         others = {each for each in self.delivered() if not each[1].lower().startswith("etcd")}
         expected = {

@@ -70,8 +70,8 @@ class Problems(unittest.TestCase):
                 self.evaluate([*records, rule], step, series, checks)
 
     def test_every_quoted_text_is_one_that_the_daemon_exports(self) -> None:
-        sources = [ROOT / "exporter/collector/problems.cc", ROOT / "exporter/health/backup_problems.cc"]
-        code = "".join(source.read_text() for source in sources)
+        sources = ("collector/problems.cc", "health/backup_problems.cc")
+        code = "".join((ROOT / "exporter" / source).read_text() for source in sources)
         exported = set(TABLE["alerts"]) | set(re.findall(r'"(Etcd\w+)"', code))
         for rule in RULES:
             for text in rule.get("annotations", {}).values():
