@@ -167,7 +167,7 @@ void RenderProblemText(metrics::Page& page, const std::string& cluster, const Pr
   }
   const LabelPair finding = SplitIntoLabels(text.finding);
   const LabelPair step = SplitIntoLabels(text.first_step);
-  // A rule matches on all labels of its alert, so those of etcdwarden_problem must be repeated.
+  // A rule matches on all labels of its alert, so this repeats the labels of the problem.
   page.Gauge("problem_info", "Describes a problem, for the annotations of its alert. Always 1.", 1,
              {{metrics::kClusterLabel, cluster},
               {"alert", problem.alert},
