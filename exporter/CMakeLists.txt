@@ -365,7 +365,7 @@ warden_module(doctor
   LAYER faces
   USES archive backup base config datadir diagnosis disk drill etcd health host_files http machine manual offsite snapshot upkeep workload
   SOURCES allowed_fields.cc allowed_logs.cc bundle.cc tarball.cc
-          data_disk.cc disk_budget.cc disk_floor.cc recovery_key.cc
+          data_disk.cc disk_budget.cc disk_floor.cc recovery_key.cc abandoned_backups.cc
           access.cc backups.cc certificates.cc cluster.cc credentials.cc daemon.cc examine.cc installed_service.cc
           destinations.cc directory_access.cc down_members.cc host_problems.cc
           maintenance.cc members.cc repository.cc running_daemon.cc setup.cc snippets.cc

@@ -46,7 +46,8 @@ http::Response Answer(Runtime& runtime, ClusterRuntime& cluster, const Deadline&
   RenderAtRisk(page, cluster, observed, RenderBackups(page, runtime.env(), cluster, backups[0]));
   if (backups[0]) {
     health::RenderRecoverability(page, cluster.config.name,
-                                 AssessRecovery(runtime, cluster, *backups[0], &subject.verdict));
+                                 AssessRecovery(runtime, cluster, *backups[0], &subject.verdict),
+                                 &cluster.problem_texts);
   }
   if (!debug) return PageResponse(page);
   const std::string account = DescribeObservation(subject);

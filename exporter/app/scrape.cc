@@ -225,7 +225,8 @@ metrics::Page Scrape(Runtime& runtime, const Selection& selection, Milliseconds 
     if (!facts[i]) continue;
     health::RenderRecoverability(
         page, cluster.config.name,
-        AssessRecovery(runtime, cluster, *facts[i], verdict ? &*verdict : nullptr));
+        AssessRecovery(runtime, cluster, *facts[i], verdict ? &*verdict : nullptr),
+        &cluster.problem_texts);
   }
   if (selection.self) RenderSelf(page, ReadSelf(runtime));
   return page;

@@ -10,6 +10,7 @@
 #include "exporter/base/act_as_owner.h"
 #include "exporter/base/log.h"
 #include "exporter/base/wait_notice.h"
+#include "exporter/doctor/abandoned_backups.h"
 #include "exporter/doctor/backups.h"
 #include "exporter/doctor/cluster.h"
 #include "exporter/doctor/credentials.h"
@@ -121,6 +122,14 @@ Database FindDatabase(const etcd::ClusterView& view) {
   return database;
 }
 
+Examination ExamineUnconfigured(Findings checks, const diagnosis::Verdict& verdict,
+                                const ExamineOptions& options, const Env& env) {
+  Examination result{std::move(checks)};
+  if (options.is_discovered) result.recovery = FindAbandonedBackups(env.files, verdict.cluster_id);
+  if (result.recovery) Append(result.checks, health::ListFailedChecks(*result.recovery, {}));
+  return result;
+}
+
 // Adds the checks of the backups and the destinations, and the recovery checklist.
 void ExamineBackups(const health::Sources& sources, const etcd::ClusterView& view,
                     const diagnosis::Verdict& verdict, health::DaemonState daemon,
@@ -229,7 +238,7 @@ Examination ExamineCluster(const config::ClusterConfig& cluster, const ExamineOp
   Append(checks, CheckDataDisks(env.files, installed, look.members));
   Append(checks, upkeep::CheckReadiness(look, installed, env));
   Append(checks, CheckV2Keys(*etcd, view, in_time()));
-  if (cluster.name.empty()) return {checks};  // by hand: nothing is configured
+  if (cluster.name.empty()) return ExamineUnconfigured(std::move(checks), verdict, options, env);
   Append(checks, CheckControlPlaneFiles(cluster, view, options.kit != nullptr, in_time(), env));
   notice.reset();
   Append(checks, CheckBackupPolicy(cluster, options.has_webhook));

@@ -15,6 +15,7 @@ namespace warden::doctor {
 
 struct ExamineOptions {
   bool has_webhook = false;
+  bool is_discovered = false;  // no flag or file has named the cluster
   Milliseconds timeout{};
   Files::Path config_file = {};
   const offsite::RecoveryKit* kit = nullptr;  // only `init` has one

@@ -8,6 +8,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/collector/problems.h"
+#include "exporter/diagnosis/alert_table.h"
 #include "exporter/metrics/labels.h"
 
 namespace warden::health {
@@ -127,7 +128,7 @@ Json ToJson(const Recoverability& recovery, const CommandPrinter& printer) {
 }
 
 void RenderRecoverability(metrics::Page& page, const std::string& cluster,
-                          const Recoverability& recovery) {
+                          const Recoverability& recovery, collector::ProblemTextCache* texts) {
   const metrics::Label cluster_label{metrics::kClusterLabel, cluster};
   for (const CheckId id : kAllChecks) {
     const RecoveryCheck& check = recovery[id];
@@ -135,8 +136,14 @@ void RenderRecoverability(metrics::Page& page, const std::string& cluster,
     const metrics::Label state{"state", std::string(CheckStateName(check.state))};
     page.Gauge("recovery_check", "State of each recovery check. Always 1.", 1,
                {cluster_label, name, state});
-    if (check.alert == kRecoveryAlert)
-      collector::RenderProblem(page, cluster, {.alert = check.alert, .cause = name.second});
+    if (check.alert == kRecoveryAlert) {
+      const collector::Problem problem{.alert = check.alert, .cause = name.second};
+      const std::string step = diagnosis::FormatFirstStep({.advice = check.next_step}, cluster);
+      collector::RenderProblem(page, cluster, problem);
+      collector::RenderProblemText(page, cluster, problem,
+                                   {.finding = check.text + ".", .first_step = step + "."}, texts,
+                                   recovery.now);
+    }
     if (!check.evidence) continue;
     page.Gauge("recovery_check_timestamp_seconds",
                "Time of the evidence for a recovery check. Absent if there is none.",

@@ -11,6 +11,7 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/finding.h"
 #include "exporter/base/json.h"
+#include "exporter/collector/problem_text.h"
 #include "exporter/metrics/page.h"
 
 namespace warden::health {
@@ -71,7 +72,9 @@ inline constexpr std::array<CheckId, kCheckCount> kAllChecks = {
     CheckId::kRestore,        CheckId::kControlPlane};
 
 Json ToJson(const Recoverability& recovery, const CommandPrinter& printer = FormatInvocation);
+// `texts` may be null.
 void RenderRecoverability(metrics::Page& page, const std::string& cluster,
-                          const Recoverability& recovery);
+                          const Recoverability& recovery,
+                          collector::ProblemTextCache* texts = nullptr);
 
 }  // namespace warden::health

@@ -48,6 +48,7 @@ struct Patient {
   std::optional<config::ValidConfig> file;
   std::vector<std::string> warnings;  // about values in the file
   config::ClusterConfig by_hand;
+  bool is_discovered = false;
   Status bypassed_config;  // the load error of a default file that flags have replaced
   std::vector<const config::ClusterConfig*> clusters;
   const offsite::RecoveryKit* kit = nullptr;
@@ -196,6 +197,7 @@ Findings ExaminePatient(const Patient& patient, const doctor::DaemonSetup& daemo
   if (!values.empty()) add({"configuration", {std::move(values)}});
   const doctor::ExamineOptions options{
       .has_webhook = patient.has_webhook(),
+      .is_discovered = patient.is_discovered,
       .timeout = timeout,
       .config_file = patient.config_file,
       .kit = patient.kit,
@@ -273,6 +275,7 @@ int RunDoctor(Console& console, const DoctorFlags& flags) {
   Patient patient;
   patient.config_file = target->config_file;
   patient.by_hand = target->cluster;
+  patient.is_discovered = !target->is_named;
   patient.bypassed_config = target->config_failure;
   const Status loaded = LoadPatient(flags.connection.cluster(), patient);
   if (!loaded.ok()) return Fail(console, kUsage, loaded);

@@ -19,6 +19,7 @@
 #include "exporter/cli/output/progress.h"
 #include "exporter/cli/output/status_screen.h"
 #include "exporter/diagnosis/verdict.h"
+#include "exporter/doctor/abandoned_backups.h"
 #include "exporter/doctor/credentials.h"
 #include "exporter/doctor/down_members.h"
 #include "exporter/doctor/host_problems.h"
@@ -206,6 +207,10 @@ health::RecoveryReport ReportRecovery(const setup::Target& target,
     all.text = "not checked, and neither is data loss: the configuration cannot be loaded";
     all.next_step = Remedy("run ", {.command = "check-config", .runs_elsewhere = true});
   } else if (config.name.empty()) {
+    if (!target.is_named) {
+      if (auto abandoned = doctor::FindAbandonedBackups(MachineFiles(), verdict.cluster_id))
+        return {*std::move(abandoned)};
+    }
     all.text = "no configuration in use, so data loss is not checked";
     all.next_step = Remedy("run ", {.command = "init", .needs_root = true}, " to set up backups");
   } else {
@@ -256,7 +261,8 @@ void PrintStatus(Console& console, Format format, const setup::Target& target,
     PrintMembers(console, format, verdict, result.down, result.view,
                  health::ToJson(report.recovery, console.printer));
     notes.insert(notes.end(), report.others.begin(), report.others.end());
-  } else if (!target.config_file.empty() || !target.config_failure.ok()) {
+  } else if (!target.config_file.empty() || !target.config_failure.ok() ||
+             !report.recovery.is_uniform()) {
     // With flags alone, the output stays a drop-in for etcdctl's.
     console.out << FormatClusterHeadline(cluster, verdict, facts.now) << "\n"
                 << FormatRecoveryScreen(report.recovery, report.others, console);

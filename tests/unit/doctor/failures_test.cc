@@ -78,7 +78,8 @@ class DoctorFailures : public ::testing::TestWithParam<DoctorWorld> {
     ASSERT_TRUE(backup::JobStore::Open(disk_, directory / backup::kJobsName)->Save(job).ok());
   }
   Findings Examine(Files& files) {
-    return ExamineCluster(cluster_, {true, Seconds(20), dir_ / "warden.yaml"}, {.files = files})
+    return ExamineCluster(cluster_, {true, false, Seconds(20), dir_ / "warden.yaml"},
+                          {.files = files})
         .checks;
   }
   Findings ExamineWithoutFailure() {
