@@ -554,6 +554,17 @@ spec:
         summary: the newest backup of etcd cluster {{ $labels.etcd_cluster }} is verified only to level {{ $value }}
         description: Backups below level 2 have not had every page and record verified.
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupVerificationWeak.md
+    - alert: EtcdRecoveryCheckFailed
+      expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdRecoveryCheckFailed"}
+      for: 30m
+      labels: {severity: warning}
+      annotations:
+        summary: 'etcd cluster {{ $labels.etcd_cluster }} may not be recoverable: the {{ $labels.cause }} check has failed'
+        description: |-
+          {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+          {{- else }}First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
+        runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRecoveryCheckFailed.md
   - name: etcd-warden-certificates
     rules:
     - record: etcd_cluster_use:etcdwarden_certificate_expiry_seconds:min

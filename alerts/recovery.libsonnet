@@ -8,9 +8,10 @@ function(c, w, p)
       'for': '30m',
       expr: p.select('EtcdRecoveryCheckFailed'),
       summary: '%s may not be recoverable: the {{ $labels.cause }} check has failed' % w.clusterName,
-      description: |||
-        Backups are stored, but a recovery from them may fail. Run `etcd-warden status` for the cause
-        and the next step.
-      |||,
+      description: w.quote(
+        null,
+        w.finding + ' First step: {{ .step }}{{ .step_rest }}',
+        'First step: run %s.' % w.command('status')
+      ),
     },
   }
