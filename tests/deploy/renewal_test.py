@@ -188,7 +188,7 @@ class Renewal(unittest.TestCase):
             for file in {CLIENT}.key /srv/pki/server.key /etc/default/etcd; do
               cmp $file /root/out$file
             done
-            etcd-warden status -w summary | grep -E '^files +protected'"""
+            etcd-warden status -w summary | grep -E '^control plane +verified'"""
         wait_until(lambda: machine.shell(compare), PATIENCE, "a first version", [self], interval=3)
         self.issue(CLIENT)
         self.await_newest_certificate()

@@ -142,7 +142,7 @@ class ControlPlaneFiles(ServiceTest):
 
     def is_protected(self) -> bool:
         status = self.call(INSTALLED, "status", "-w=summary", codes=(0, 1))
-        return ["files", "protected:"] in [line.split()[:2] for line in status.splitlines()]
+        return "control plane  verified: protected:" in status
 
     def test_the_service_stores_the_files_only_encrypted(self) -> None:
         account = f"etcd-warden:x:{SERVICE_USER}:"

@@ -152,7 +152,7 @@ class Scenario:
             lambda: any(each["since"] >= since for each in json.loads(self.node.must(*listing))),
         )
         status = ("etcd-warden", "status", "-w=summary")
-        wait("status agrees", lambda: re.search("files +protected", self.node.must(*status)))
+        wait("status agrees", lambda: re.search("plane +verified", self.node.must(*status)))
 
     def replace_node(self) -> None:
         old = self.node
