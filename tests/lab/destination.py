@@ -31,20 +31,26 @@ class Destination:
         self.init_flags = [f"--destination={places[self.kind]}"]
         if installation.encrypted:
             self.init_flags += [f"--age-recipient={credentials.AGE_RECIPIENTS.read_text().strip()}"]
+        self.server: Process | None = None
         if self.kind == "s3":
-            self._serve()
+            self.serve()
             self.init_flags += [f"--rclone-config={RCLONE_CONFIG}"]
 
-    def _serve(self) -> None:
-        secret = secrets.token_hex(16)
-        metadata = self.disk.path / "metadata"
-        metadata.mkdir()
-        argv = [S3_SERVER, f"--port={HUB}:{S3_PORT}", "--quiet", "posix", f"--sidecar={metadata}"]
+    def serve(self, *flags: str) -> None:
+        """Starts or restarts the S3 server, with a new secret unless it gets flags."""
+        if self.server:
+            self.server.kill()
+        if not flags:
+            self._secret = secrets.token_hex(16)
+        secret, metadata = self._secret, self.disk.path / "metadata"
+        metadata.mkdir(exist_ok=True)
+        argv = [S3_SERVER, f"--port={HUB}:{S3_PORT}", "--quiet", *flags, "posix"]
+        argv += [f"--sidecar={metadata}", self.disk.path / "buckets"]
         keys = {"ROOT_ACCESS_KEY": "lab", "ROOT_SECRET_KEY": secret}
-        server = Process("S3", [*argv, self.disk.path / "buckets"], LOGS / "s3.log", keys)
-        server.start()
+        self.server = Process("S3", argv, LOGS / "s3.log", keys)
+        self.server.start()
         url = f"http://{HUB}:{S3_PORT}"
-        wait_until(lambda: request(url), START_LIMIT, "the S3 server answers", [server])
+        wait_until(lambda: request(url), START_LIMIT, "the S3 server answers", [self.server])
         # For `sudo`, if the destination is given as a URL.
         self.variables = (
             *("AWS_ACCESS_KEY_ID=lab", f"AWS_SECRET_ACCESS_KEY={secret}"),

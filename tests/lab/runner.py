@@ -146,7 +146,9 @@ def _play_inside(binary: Path, logs: Path) -> None:
     report = Report()
     try:
         servers = programs.etcd_programs(scenario.installation.version)
-        sandbox.prepare(servers | {"etcd-warden": binary, "sshd": programs.SSHD}, logs)
+        if programs.SSHD.exists():  # only the tier `full` installs it
+            servers["sshd"] = programs.SSHD
+        sandbox.prepare(servers | {"etcd-warden": binary}, logs)
         logs = sandbox.LOGS
         scenario.play(report)
     except NotCheckedError as reason:

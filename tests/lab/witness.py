@@ -48,8 +48,9 @@ def describe_restored(gateway: Gateway, expected: State, revision: int) -> str |
 
 
 class Witness:
-    def __init__(self, cluster: Cluster, seed: int) -> None:
+    def __init__(self, cluster: Cluster, seed: int, rate: float = WRITES_PER_SECOND) -> None:
         self._cluster = cluster
+        self._rate = rate
         self._seed = seed
         self.histories = [History()]
         self.leases: dict[int, int] = {}  # the granted seconds by id
@@ -117,7 +118,7 @@ class Witness:
                 if not error:
                     with suppress(EtcdError):
                         self._write_something_else(gateway, random)
-            time.sleep(len(self.attempts) / WRITES_PER_SECOND)
+            time.sleep(len(self.attempts) / self._rate)
 
     @staticmethod
     def _random_put(random: Random) -> Put:
