@@ -53,6 +53,7 @@ add_subdirectory(long/fuzz)
 add_subdirectory(long/incidents)
 add_subdirectory(long/power_cuts)
 add_subdirectory(long/retention)
+add_subdirectory(long/sabotage)
 add_subdirectory(long/simulation)
 
 # The records of released builds: their interfaces must still work, and their data must still open.

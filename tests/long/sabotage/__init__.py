@@ -1,0 +1,1 @@
+"""Ways in which backup protection silently ends. See README.md."""
