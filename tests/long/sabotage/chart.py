@@ -75,6 +75,7 @@ class Chart(Site):
 
     def install(self) -> None:
         self.containers: dict[str, Machine] = {}
+        os.chown(self.warden.disk.path, 0, 0)  # as the kubelet creates it
         prepared = self.prepare()
         shutil.move(prepared / "recovery.key", SAVED_KEY)
         self.apply_secrets(prepared)

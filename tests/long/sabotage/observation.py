@@ -27,6 +27,11 @@ def _find_checklist(value: Any) -> Any:
     return next(filter(None, map(_find_checklist, value)), None) if value else None
 
 
+def _without_clocks(warnings: list[str]) -> list[str]:
+    """Without a configuration, commands read etcd's metrics, and see that it skipped no time."""
+    return [each for each in warnings if "has a clock that is" not in each]
+
+
 def _parse(result: Result) -> Any:
     with suppress(ValueError):
         return json.loads(result.out)
@@ -74,7 +79,7 @@ def _ask_status(site: Site, seen: Observation) -> None:
     result = site.run("status", "-w", "json" if has_checklist() else "summary")
     seen.read_checklist("status", asked, _parse(result))
     if not has_checklist():
-        seen.warnings["status"] += WARNING_LINE.findall(result.out)
+        seen.warnings["status"] += _without_clocks(WARNING_LINE.findall(result.out))
         if shown := re.search(r"recoverable\s+to\s+(\d+)\s+(s|min|h|d)", result.out):
             seen.promise(asked, (int(shown[1]) + 1) * UNITS[shown[2]])
     if result.code and not seen.warnings["status"]:
@@ -92,6 +97,8 @@ def _ask_doctor(site: Site, seen: Observation) -> None:
         if each.get("severity") in ("warning", "unknown", "error")
     ]
     has_only_warnings = result.code == 3
+    if has_only_warnings and findings and not _without_clocks(findings):
+        return
     if has_only_warnings and has_checklist():
         seen.remarks += findings or [f"doctor ends with {result}"]
     elif result.code and not seen.warnings["doctor"]:

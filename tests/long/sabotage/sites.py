@@ -57,6 +57,14 @@ def _is_quiet(pid: int) -> bool:
     return not has_child and _read_stat(pid)[faults_of_children] == before
 
 
+def _is_catching_up(page: Page | None) -> bool:
+    if not page or not page.value("archive_copy_up"):
+        return False
+    names = ("archive_covered", "destination_restorable")
+    local, offsite = (page.value(f"{name}_timestamp_seconds") for name in names)
+    return bool(local and offsite) and local - offsite > 5 * MINUTE
+
+
 class Site:
     """An installation from `init`, with an encrypted destination."""
 
@@ -227,6 +235,15 @@ class Site:
             self._skip(each)
             self.await_quiet()
         self.scrape()
+        # The off-site recovery point is shown up to two minutes late. A scrape from that moment
+        # would stand for the whole next step.
+        for _ in range(3):
+            if not _is_catching_up(self.scrapes[-1].page):
+                return
+            self.scrapes.pop()
+            self._skip(MINUTE)
+            self.await_quiet()
+            self.scrape()
 
 
 class Exporter(Site):
