@@ -9,7 +9,7 @@ from long.sabotage.table import CASES
 
 NAMES = (
     *("values-of-other-keys", "sealing-stopped", "credentials-revoked", "share-unmounted"),
-    *("copies-truncated", "recipient-replaced", "saved-key-truncated", "other-cluster"),
+    *("copies-truncated", "recipient-replaced", "saved-key-truncated", "cluster-rebuilt"),
     *("config-typo-restart", "daemon-stopped", "reboot"),
 )
 JOBS = 4

@@ -272,27 +272,16 @@ def share_rolled_back(site: Site) -> None:
     run("cp", "-aT", TOP / "image", site.destination.directory)
 
 
-def _keep_deleting(site: Site, pattern: str) -> None:
-    """A rule or a cleanup job that removes whatever has been there for a step."""
-    _list_copies(site, pattern)
-    step = site.step
-
-    def delete_and_step(seconds: int) -> None:
-        for file in site.destination.files(pattern) if seconds > 10 * MINUTE else ():
-            file.unlink(missing_ok=True)
-        step(seconds)
-
-    site.step = delete_and_step
-
-
 @case(**S3)
 def lifecycle_backups(site: Site) -> None:
-    _keep_deleting(site, "*.db*")
+    site.step(HOUR)
+    _delete_copies(site, "*.db*")
 
 
 @case(**S3)
 def lifecycle_archive(site: Site) -> None:
-    _keep_deleting(site, "archive/**/*.seg*")
+    site.step(HOUR)
+    _delete_copies(site, "archive/**/*.seg*")
 
 
 @case()
