@@ -9,8 +9,8 @@
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/act_as_owner.h"
 #include "exporter/config/loader.h"
+#include "exporter/doctor/installed_service.h"
 #include "exporter/doctor/running_daemon.h"
-#include "exporter/doctor/service_state.h"
 #include "exporter/offsite/share.h"
 
 namespace warden::doctor {
@@ -45,8 +45,8 @@ std::optional<health::Recoverability> FindAbandonedBackups(
   const Files::Path file = kInstalledConfig;
   if (!files.Stat(file.parent_path()).ok()) return std::nullopt;
   if (files.Stat(file).status().code() == Code::kNotFound) {
-    const Result<ServiceState> service = ReadServiceState(files, file);
-    if (!service.ok() || service->Property("UnitFileState") == "disabled") return std::nullopt;
+    const Result<InstalledService> service = ReadInstalledService(files);
+    if (!service.ok() || !IsInstalledConfig(service->config_file)) return std::nullopt;
     return ReportStoppedBackups(
         fmt::format("the service cannot start, because {} is missing", file.string()),
         "put the file back, and restart the service", "EtcdWardenDown");

@@ -159,6 +159,19 @@ Result<std::vector<std::string>> ListRestartReasons(const ServiceState& service,
   return reasons;
 }
 
+bool IsReplacedByCron(Files& files, const Files::Path& config_file, const config::Config& config) {
+  const auto needs_daemon = [](const config::ClusterConfig& each) {
+    return !each.backup || !each.backup->schedules.empty() || each.backup->archive ||
+           each.backup->drill;
+  };
+  if (config.webhook || config.probe || std::ranges::any_of(config.clusters, needs_daemon))
+    return false;
+  const Files::Path link =
+      Files::Path("/etc/systemd/system/multi-user.target.wants") / kServiceName;
+  return IsInstalledConfig(config_file) && ReadInstalledService(files).ok() &&
+         files.ReadLink(link).status().code() == Code::kNotFound;
+}
+
 Findings ExamineServiceFiles(const Files::Path& config_file, const config::ValidConfig& config,
                              const Env& env) {
   return JudgeServiceFiles(ReadServiceState(env.files, config_file),

@@ -16,6 +16,10 @@ Result<std::vector<std::string>> ListRestartReasons(const ServiceState& service,
                                                     const std::vector<ServicePath>& paths,
                                                     const Env& env);
 
+// Whether the service is turned off because cron takes the backups: it is installed but not
+// enabled, and the configuration has no work for it.
+bool IsReplacedByCron(Files& files, const Files::Path& config_file, const config::Config& config);
+
 // For `check-config`: the problems that the service would have with its files.
 Findings ExamineServiceFiles(const Files::Path& config_file, const config::ValidConfig& config,
                              const Env& env);

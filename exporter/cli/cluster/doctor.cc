@@ -282,10 +282,14 @@ int RunDoctor(Console& console, const DoctorFlags& flags) {
   if (const Status read = LoadSavedKey(flags, patient); !read.ok())
     return Fail(console, kUsage, read.WithContext("--key-file"));
   if (!patient.file) NoteUnusedConfig(console);
-  const auto daemon = doctor::FindDaemonSetup(env.files, patient.config_file,
-                                              AskPatientsDaemon(patient, env.After(Seconds(5))),
-                                              flags.listen_address, flags.web_config_file);
+  auto daemon = doctor::FindDaemonSetup(env.files, patient.config_file,
+                                        AskPatientsDaemon(patient, env.After(Seconds(5))),
+                                        flags.listen_address, flags.web_config_file);
   if (!daemon.ok()) return Fail(console, kUsage, daemon.error());
+  if (patient.file && !daemon->report.ok() &&
+      doctor::IsReplacedByCron(env.files, patient.config_file, **patient.file)) {
+    daemon->should_run = false;
+  }
   const bool for_people = flags.format.format() == Format::kTable;
   std::vector<DoctorPart> parts;
   const auto show = [&](const DoctorPart& part) {
