@@ -254,6 +254,18 @@ tests:
       - {eval_time: 25m, alertname: EtcdWardenWebhookRejecting, exp_alerts: []}
       - {eval_time: 40m, alertname: EtcdWardenWebhookRejecting, exp_alerts: []}
 
+  - name: the first answer with a code again, half an hour after a restart removed its series
+    interval: 1m
+    input_series:
+      - series: 'etcdwarden_webhook_requests_total{job="warden",instance="a",code="401"}'
+        values: '1x4 _x35 1x10'
+    alert_rule_test:
+      - eval_time: 41m
+        alertname: EtcdWardenWebhookRejecting
+        exp_alerts:
+          - exp_labels: {severity: warning, job: warden, instance: a, code: '401'}
+            exp_annotations: *EtcdWardenWebhookRejecting2
+
   - name: a restart sets the counters to nothing
     interval: 1m
     input_series:

@@ -43,8 +43,9 @@ bool HoldsBackupsOf(Files& files, const Files::Path& directory, std::uint64_t cl
 std::optional<health::Recoverability> FindAbandonedBackups(
     Files& files, std::optional<std::uint64_t> cluster_id) {
   const Files::Path file = kInstalledConfig;
-  if (!files.Stat(file.parent_path()).ok()) return std::nullopt;
-  if (files.Stat(file).status().code() == Code::kNotFound) {
+  const auto exists = Exists(files, file).IgnoreError("the choice of the target has reported it");
+  if (!exists) return std::nullopt;
+  if (!*exists) {
     const Result<InstalledService> service = ReadInstalledService(files);
     if (!service.ok() || !IsInstalledConfig(service->config_file)) return std::nullopt;
     return ReportStoppedBackups(

@@ -9,7 +9,7 @@ BLOCK = re.compile(r"(?<=^```console\n).*?(?=^```)", re.DOTALL | re.MULTILINE)
 VARYING = (
     (r"(?m)^[0-9a-f]{8}  .*", ""),  # the row of a backup
     # The first drill can end before or after `status`.
-    (r"(?m)^restore   .*|^(Recoverable:|Recovery is not fully verified \(not checked: restore\)).*", ""),
+    (r"(?m)^(restore   |Recoverable:|Recovery .*\(not checked: restore\)).*", ""),
     (r"; the newest backup has.*", ""),
     (r"\b(leader|follower)\b", "role"),
     (r"\S*\d\S*|\b[a-f]{4,8}\b\S*", ""),

@@ -109,7 +109,9 @@ class SharedDestination(CopiesTest):
         for config in (second, first):
             self.succeed("copy", config)
             self.assertEqual([newer, older], self.ids(self.local(config)))
-        self.fail_with(f"backup fetch {newer}", self.backup("pin", first, newer[-8:]))
+        pinned = self.backup("pin", first, newer[-8:])
+        self.assertEqual(GOOD, pinned.returncode, pinned.stderr)
+        self.assertIn(newer, pinned.stdout)
 
     def test_copy_waits_for_another_process(self) -> None:
         config = self.replica("only")

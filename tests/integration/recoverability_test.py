@@ -131,13 +131,17 @@ class Checklist(CopiesTest):
         wait_until(record.exists, 60, "the daemon has recorded its keys")
         self.assertEqual("not_checked", states(self.status())["key"])
         self.config.with_name("manifest.key").write_text("ab" * 32 + "\n")
-        self.assertTrue(daemon.page().select("problem", alert="EtcdRecoveryCheckFailed", cause="key"))
+        self.assertTrue(
+            daemon.page().select("problem", alert="EtcdRecoveryCheckFailed", cause="key")
+        )
         self.assertEqual("failed", self.check_key())
 
     def test_the_daemon_tests_its_own_key_at_startup(self) -> None:
         identity = self.directory / "drill.key"
         identity.write_text(make_age_key()[0] + "\n")
-        self.edit("drill: {every: 24h}", f"drill: {{age_identity_file: {json.dumps(str(identity))}}}")
+        self.edit(
+            "drill: {every: 24h}", f"drill: {{age_identity_file: {json.dumps(str(identity))}}}"
+        )
         daemon = self.serve(self.config)
         wait_until(lambda: self.page_states(daemon)["key"] == "failed", 60, "the key check fails")
         self.assertEqual("failed", self.doctor()[1]["key"])

@@ -64,7 +64,9 @@ class Chart(Site):
 
     def apply_values(self, prepared: Path) -> None:
         values = f"--values={prepared / 'values.yaml'}"
-        text = run("env", f"HOME={TOP}", HELM, "template", "etcd-warden", CHART, values)
+        # A helm that is built from source assumes a Kubernetes that is too old for the chart.
+        flags = (values, "--kube-version=1.34.0")
+        text = run("env", f"HOME={TOP}", HELM, "template", "etcd-warden", CHART, *flags)
         self._config_maps = _list_objects(text, "ConfigMap")
         files = self._config_maps["etcd-warden"]["data"]
         config = yaml.safe_load(files["etcd-warden.yaml"])
