@@ -37,7 +37,7 @@ class NodeFiles:
         self.write(PKI / "ca.crt", credentials.CA.read_text())
         for name in ("ca.key", "sa.key"):
             self.write(PKI / name, (credentials.DIRECTORY / "ca.key").read_text())
-        for name in ("admin", "kubelet"):
+        for name in ("admin", "kubelet", "controller-manager", "scheduler"):
             self.write(Path(f"/etc/kubernetes/{name}.conf"), "apiVersion: v1\nkind: Config\n")
         kubelet = Path("/var/lib/kubelet")
         self.write(

@@ -78,7 +78,7 @@ TEST_F(MonitorTest, DoesNotTakeAFailedLookupForAClosedPort) {
     Observe();
     AwaitReadings();
     view_.began = clock_.Steady();
-    const diagnosis::Verdict verdict = monitor_->Diagnose({.view = view_});
+    diagnosis::Verdict verdict = monitor_->Diagnose({.view = view_});
     clock_.Advance(Seconds(15));
     return verdict;
   };

@@ -181,8 +181,9 @@ TEST(RecoveryChecks, NoCombinationHidesAFailure) {
     std::mt19937 random(seed);
     Installation installation;
     std::vector<Change> chosen;
-    std::ranges::sample(unknowns, std::back_inserter(chosen), random() % 4, random);
-    std::ranges::sample(failures, std::back_inserter(chosen), 1 + random() % 3, random);
+    std::uniform_int_distribution<int> count(1, 3);
+    std::ranges::sample(unknowns, std::back_inserter(chosen), count(random) - 1, random);
+    std::ranges::sample(failures, std::back_inserter(chosen), count(random), random);
     for (const Change& change : chosen) change.apply(installation);
     const Recoverability recovery = installation.Assess();
     for (const Change& change : chosen) EXPECT_GE(recovery[change.check].state, change.state);
