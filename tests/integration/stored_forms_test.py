@@ -63,7 +63,7 @@ class StoredForms(ServiceTest):
         section = cluster_section(self.cluster, backup=backup)
         self.config = write_config(self.directory / "warden.yaml", [section])
 
-    def make_history(self, form):
+    def make_history(self, form, uploads_archive=False):
         """Two backups and an archived change between them. The older backup gets the form."""
         self.form = form
         self.cluster.etcdctl("put", OBJECT_KEY, json.dumps(OBJECT))
@@ -76,6 +76,8 @@ class StoredForms(ServiceTest):
         self.wait_until_archived(daemon)
         self.cluster.etcdctl("put", KEY, "the-new-value")
         self.wait_until_archived(daemon)
+        if uploads_archive:  # the daemon does not finish its uploads when it stops
+            self.wait_until_archived(daemon, "archive_copy_covered_timestamp_seconds")
         daemon.stop()
         self.cluster.etcdctl("compact", "--physical", str(self.old["revision"] + 2))
         self.cli("backup take")
@@ -84,10 +86,9 @@ class StoredForms(ServiceTest):
         self.cli("restore plan", self.old["id"], *self.place("early"), "--output", self.early_plan)
         self.change_form()
 
-    def wait_until_archived(self, daemon):
+    def wait_until_archived(self, daemon, metric="archive_covered_timestamp_seconds"):
         now = time.time()
-        metric = "archive_covered_timestamp_seconds"
-        wait_until(lambda: (daemon.page().value(metric) or 0) > now, 60, "coverage", [daemon])
+        wait_until(lambda: (daemon.page().value(metric) or 0) > now, 180, "coverage", [daemon])
 
     def place(self, name):
         """Flags for a restore that leaves the running member alone."""
@@ -224,7 +225,7 @@ class StoredForms(ServiceTest):
         self.check_restores(self.identity)
 
     def test_moves_to_another_destination_without_the_private_key(self):
-        self.make_history("off-site")
+        self.make_history("off-site", uploads_archive=True)
         old, new = self.old["id"], self.far | {"name": "new", "remote": str(self.directory / "new")}
         self.use_destinations(new)
         self.assertEqual(1, self.count_stranded())
