@@ -42,7 +42,7 @@ spec:
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
           {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
-          {{- else }}etcd has detected inconsistent data and raised the alarm. All writes fail. First step: identify the inconsistent member with `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}`, and replace it.{{ end }}
+          {{- else }}etcd has detected inconsistent data and raised the alarm. All writes fail. First step: run `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}` to confirm which member differs, and then replace it.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdAlarmCorrupt.md
     - alert: EtcdAlarmNoSpace
       expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdAlarmNoSpace"}
@@ -110,7 +110,7 @@ spec:
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
           {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
-          {{- else }}The last consistency check or backup found different hashes at the same revision. Members are serving inconsistent data. First step: identify the inconsistent member with `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}`, and replace it.{{ end }}
+          {{- else }}The last consistency check or backup found different hashes at the same revision. Members are serving inconsistent data. First step: run `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}` to confirm which member differs, and then replace it.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashMismatch.md
     - alert: EtcdMemberAtRisk
       expr: |-
@@ -993,7 +993,7 @@ spec:
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
           {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
-          {{- else }}Its revision differs from theirs at the same applied Raft index. Members are serving inconsistent data. First step: identify the inconsistent member with `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}`, and replace it.{{ end }}
+          {{- else }}Its revision differs from theirs at the same applied Raft index. Members are serving inconsistent data. First step: run `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}` to confirm which member differs, and then replace it.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRevisionDivergence.md
     - alert: EtcdVersionSkew
       expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdVersionSkew"}

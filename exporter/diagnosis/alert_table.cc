@@ -7,6 +7,7 @@
 
 #include "exporter/base/deployment.h"
 #include "exporter/base/shell_word.h"
+#include "exporter/base/text.h"
 
 namespace warden::diagnosis {
 namespace {
@@ -24,8 +25,8 @@ constexpr std::string_view kMemberAway = "Clients of this member hang or must fa
 
 constexpr FirstStep kRunStatus = {"run ", "status"};
 constexpr FirstStep kReadLog = {"check the member's log"};
-constexpr FirstStep kReplace = {"identify the inconsistent member with ", "endpoint hashkv",
-                                "--cluster", ", and replace it"};
+constexpr FirstStep kReplace = {"run ", "endpoint hashkv", "--cluster",
+                                " to confirm which member differs, and then replace it"};
 
 constexpr AlertDefinition Outage(std::string_view name, Seconds delay, Topic topic,
                                  std::string_view effect, FirstStep first_step,
@@ -104,10 +105,13 @@ constexpr auto kAlertTable = std::to_array<AlertDefinition>({
     Risk("EtcdGrpcSlow", 10min, kMembers, kSlow),
 });
 
-Remedy ToRemedy(const FirstStep& step) {
+Remedy ToRemedy(const FirstStep& step, std::uint64_t member_id) {
   if (step.command == nullptr) return step.text;
   Invocation invocation{.command = step.command};
-  if (step.argument != nullptr) invocation.arguments.emplace_back(step.argument);
+  if (step.argument != nullptr) {
+    const bool knows_id = member_id != 0 && std::string_view(step.argument) == "ID";
+    invocation.arguments.push_back(knows_id ? FormatId(member_id) : step.argument);
+  }
   return {step.text, std::move(invocation), step.after};
 }
 
@@ -174,7 +178,7 @@ bool NeedsHistory(const AlertDefinition& kind) {
 std::string FormatFirstStep(const Finding& finding, const std::string& cluster) {
   Remedy step = finding.advice;
   const AlertDefinition* kind = FindAlertDefinition(finding.alert);
-  if (step.empty() && kind != nullptr) step = ToRemedy(kind->first_step);
+  if (step.empty() && kind != nullptr) step = ToRemedy(kind->first_step, finding.member_id);
   const std::string in_pod = GetVariable(kPodCommandVariable);
   const std::string tools = NodeToolsDirectory();
   return step.Format([&](Invocation invocation) {

@@ -48,8 +48,8 @@ tests:
               summary: >-
                 member a3 of etcd cluster prod has diverged from the other members
               description: >-
-                Members are serving inconsistent data. First step: identify the inconsistent member
-                with `etcd-warden endpoint hashkv --cluster prod`, and replace it.
+                Members are serving inconsistent data. First step: run
+                `etcd-warden endpoint hashkv --cluster prod` to confirm which member differs, and then replace it.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRevisionDivergence.md
       - eval_time: 30m
         alertname: EtcdRevisionDivergence

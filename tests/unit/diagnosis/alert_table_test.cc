@@ -54,6 +54,11 @@ TEST(FormatFirstStep, SelectsTheClusterOnce) {
   EXPECT_EQ(format({.command = "status", .runs_elsewhere = true}), "`etcd-warden status`");
 }
 
+TEST(FormatFirstStep, NamesTheMemberToRemove) {
+  EXPECT_EQ(FormatFirstStep({.alert = "EtcdMemberUnstarted", .member_id = 0xa3}, "edge"),
+            "start the member, or remove it with `etcd-warden member remove a3 --cluster edge`");
+}
+
 // NOLINTBEGIN(concurrency-mt-unsafe): this test starts no threads
 TEST(FormatFirstStep, InTheChartUsesThePodUnlessTheApiServerMayBeDown) {
   setenv("ETCD_WARDEN_POD_COMMAND", "kubectl exec pod -- etcd-warden", 1);
