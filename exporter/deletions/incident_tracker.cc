@@ -76,8 +76,10 @@ void IncidentTracker::Add(const mvcc::Record& change, WallTime time) {
   }
   // A restore creates a plain key again, but its data is as old as before.
   bool is_old_data = false;
+  std::uint64_t last_deleted_by = 0;
   if (const auto back = restored_keys_.extract(mvcc::HashOf(change.key))) {
-    const auto incident = incidents_.find(back.mapped());
+    last_deleted_by = back.mapped();
+    const auto incident = incidents_.find(last_deleted_by);
     if (incident != incidents_.end()) {
       ++incident->second.deleted_again;
       is_old_data = 2 * incident->second.CountNewKeys() < incident->second.keys;
@@ -91,7 +93,8 @@ void IncidentTracker::Add(const mvcc::Record& change, WallTime time) {
        .facts = known,
        .objects = objects,
        .is_new = !is_old_data && AgeAt(now_, known).value_or(kNewKeyAge) < kNewKeyAge,
-       .is_gone = change.is_tombstone});
+       .is_gone = change.is_tombstone,
+       .last_deleted_by = last_deleted_by});
 }
 
 void IncidentTracker::NoteWrite(const mvcc::Record& change, const KeyFacts& facts) {
@@ -345,7 +348,9 @@ void IncidentTracker::Join(std::uint64_t number, const Pending& each) {
     resource.has_namespaces = key && !key->name_space.empty();
     resource.before = each.objects;
   }
-  if (each.is_new) ++resource.new_keys;
+  // The changes that the daemon missed while it was down all arrive at the same time. A key that
+  // came and went several times meanwhile is only one lost key.
+  if (each.is_new || each.last_deleted_by == number) ++resource.new_keys;
   resource.age_weight += WeighAge(AgeAt(now_, each.facts));
   if (key && !key->Scope().empty()) AddName(key->Scope(), incident.namespaces);
   if (key && key->is_container()) {

@@ -64,6 +64,7 @@ class IncidentTracker {
     bool is_replaceable = false;           // it has a living owner, and holds no data
     bool is_new = false;                   // see kNewKeyAge
     bool is_gone = false;                  // otherwise its deletion has only begun
+    std::uint64_t last_deleted_by = 0;     // an incident, if the key came back after it
   };
   // For rule 4: the deletions of an incident that no other deletion has caused.
   struct Requests {

@@ -292,6 +292,17 @@ TEST_F(IncidentsTest, NewKeysAreNoAccidentUnlessARestoreCreatedThem) {
   EXPECT_EQ(Alerts(), (KeyCounts{200, 150}));
 }
 
+TEST_F(IncidentsTest, CatchingUpWithAFewKeysThatComeAndGoIsNoMassDeletion) {
+  const auto key = [](int i) { return "/flags/" + std::to_string(i % 50); };
+  for (int i = 0; i < 50; ++i) Put(key(i), "plain");
+  Age();
+  for (int i = 0; i < 500; ++i) {
+    Delete(key(i));
+    Put(key(i), "plain");
+  }
+  EXPECT_EQ(Alerts(), KeyCounts());
+}
+
 TEST(DescribeForMetrics, NamesOnlyResourcesAndTheNamedPrefixes) {
   deletions::DeletionIncident incident{
       .id = "", .keys = 30, .resources = {{"/customer/", {.name = "", .keys = 30}}}};
