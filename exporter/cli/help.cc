@@ -14,6 +14,7 @@
 #include "exporter/manual/pages.h"
 #include "exporter/manual/render.h"
 #include "exporter/manual/search.h"
+#include "exporter/manual/topics.h"
 
 namespace warden::cli {
 namespace {
@@ -55,6 +56,8 @@ bool PrintPage(Console& console, std::string_view link) {
   if (page == nullptr) return false;
   manual::Block document = manual::ParseMarkdown(page->text);
   manual::ResolveLinks(document, *page, manual::kTerminalLink);
+  const std::string_view merged_page = manual::ResolveTopic(parts.front()).section;
+  if (!merged_page.empty()) KeepSection(document.children, merged_page);
   if (parts.size() > 1 && !parts[1].empty()) KeepSection(document.children, parts[1]);
   const std::size_t columns = console.is_screen() ? std::min(console.columns, kColumns) : kColumns;
   // The examples have files and output, whose lines must stay as they are.

@@ -8,6 +8,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/manual/markdown.h"
+#include "exporter/manual/topics.h"
 
 namespace warden::manual {
 namespace {
@@ -16,7 +17,6 @@ constexpr std::size_t kQueryBytesMax = 2048;  // bounds the work of one HTTP req
 constexpr std::size_t kResultsMax = 6;
 constexpr int kResultsPerPageMax = 2;
 constexpr std::string_view kErrorsTopic = "errors";
-constexpr std::string_view kQuestionsTopic = "questions";
 
 // Just enough stemming for "restore", "restores", "restored" and "restoring" to match.
 std::string_view Stem(std::string_view word) {
@@ -86,7 +86,6 @@ struct IndexedSection {
   std::string heading;
   std::string body = {};
   std::vector<std::string> error_texts = {};  // only in the error catalogue
-  std::string question = {};                  // the common question that links here, if any
 };
 
 void IndexBlock(const Block& block, IndexedSection& section) {
@@ -104,10 +103,10 @@ void IndexBlock(const Block& block, IndexedSection& section) {
   for (const Block& child : block.children) IndexBlock(child, section);
 }
 
-// A row of the table of contents or an item of the common questions describes its target in a
-// reader's words, so it becomes a second entry for that target.
+// A row of the table of contents describes its target in a reader's words, so it becomes a second
+// entry for that target.
 void IndexContents(const Block& block, std::vector<IndexedSection>& sections) {
-  if (block.kind != Block::Kind::kRow && block.kind != Block::Kind::kItem) {
+  if (block.kind != Block::Kind::kRow) {
     for (const Block& child : block.children) IndexContents(child, sections);
     return;
   }
@@ -123,11 +122,7 @@ void IndexContents(const Block& block, std::vector<IndexedSection>& sections) {
       sections, [&](const IndexedSection& each) { return each.result.link == link; });
   if (target == sections.end()) return;
   IndexedSection entry = *target;
-  if (block.kind == Block::Kind::kItem) {
-    entry.question = description;
-  } else {
-    entry.body = description;
-  }
+  entry.body = description;
   sections.push_back(std::move(entry));
 }
 
@@ -135,8 +130,7 @@ std::vector<IndexedSection> IndexPages(std::span<const Page> pages) {
   std::vector<IndexedSection> sections;
   for (const Page& page : pages) {
     const Block document = ParseMarkdown(page.text);
-    if (document.children.empty() || page.topic == kContents || page.topic == kQuestionsTopic)
-      continue;
+    if (document.children.empty() || page.topic == kContents) continue;
     const std::string title = PlainText(document.children.front().runs);
     const std::string title_terms = ToTerms(fmt::format("{} {}", page.topic, title));
     sections.push_back({&page, {std::string(page.topic), title}, title_terms, ToTerms(title)});
@@ -150,12 +144,10 @@ std::vector<IndexedSection> IndexPages(std::span<const Page> pages) {
       IndexBlock(block, sections.back());
     }
   }
-  for (const std::string_view topic : {kContents, kQuestionsTopic}) {
-    const Page& listing = *FindPage(topic);
-    Block entries = ParseMarkdown(listing.text);
-    ResolveLinks(entries, listing, "");
-    IndexContents(entries, sections);
-  }
+  const Page& contents = *FindPage(kContents);
+  Block entries = ParseMarkdown(contents.text);
+  ResolveLinks(entries, contents, "");
+  IndexContents(entries, sections);
   // A heading that only groups subsections answers nothing.
   std::erase_if(sections, [](const IndexedSection& each) {
     return each.body == each.heading && each.result.link != each.page->topic;
@@ -204,7 +196,10 @@ double ScorePhrase(const std::string& phrase, const std::string& text, const Ter
 
 // Listings mention everything, so they rank below the pages that explain a task.
 double WeighPage(const Page& page, const TermWeights& weights) {
-  const std::string topic = ToTerms(page.topic);
+  std::string topic = ToTerms(page.topic);
+  for (const TopicAlias& alias : TopicAliases()) {
+    if (alias.topic == page.topic && !alias.section.empty()) topic += ToTerms(alias.name);
+  }
   const bool is_named = std::ranges::any_of(
       weights, [&](const auto& term) { return CountMatches(topic, term.first) > 0; });
   const bool is_listing = page.topic == "cli" || page.topic == "metrics" ||
@@ -261,9 +256,9 @@ double ScoreSection(const IndexedSection& section, const std::string& query,
   double covered = 0;
   double total = 0;
   for (const auto& [term, weight] : weights) {
-    const double matches =
-        CountMatches(section.body, term) / length + 4 * CountMatches(section.heading, term) +
-        4 * CountMatches(section.question, term) + CountMatches(section.page_title, term);
+    const double matches = CountMatches(section.body, term) / length +
+                           4 * CountMatches(section.heading, term) +
+                           CountMatches(section.page_title, term);
     score += weight * matches / (matches + kSaturation);
     const double share = IsFiller(term) ? 0.1 : 1;
     total += share;
@@ -275,8 +270,6 @@ double ScoreSection(const IndexedSection& section, const std::string& query,
   const double phrase = std::max({ScorePhrase(section.heading, query, weights) / 2,
                                   ScorePhrase(query, section.heading, weights),
                                   ScorePhrase(query, section.body, weights) / 10});
-  // The answer to a common question is a likely target, whatever kind of page it is on.
-  if (!section.question.empty()) return (score + phrase) * 1.1;
   // Sharing single words with an error message means little.
   if (section.page->topic == kErrorsTopic && phrase == 0) score *= 0.8;
   return (score + phrase) * WeighPage(*section.page, weights);

@@ -176,7 +176,7 @@ class GrowingInstallation(Site):
     def rotate_signing_key(self) -> None:
         old_key = self.stored_key
         give(self.first, "recovery.key", old_key)
-        with follow("key-rotation", "Rotate the signing key") as steps:
+        with follow("encryption", "Rotate the signing key") as steps:
             steps.run(self.first, 1, 2)
             self.store_key()
             give(self.instances[1], "new.key", self.first.must("cat", HOME / "new.key"))
@@ -189,7 +189,7 @@ class GrowingInstallation(Site):
     def rotate_age_key(self) -> None:
         old_key = self.stored_key
         give(self.first, "recovery.key", old_key)
-        with follow("key-rotation", "Rotate the age key") as steps:
+        with follow("encryption", "Rotate the age key") as steps:
             [public_key] = re.findall(r"age1\w+", steps.run(self.first, 1, 2))
             self.store_key()
             for host in self.instances:

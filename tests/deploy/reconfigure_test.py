@@ -70,7 +70,7 @@ class Reconfigure(unittest.TestCase):
 
     def change_destination(self, flags: str) -> None:
         heading = "Add the first destination, or move to another"
-        stop, init, _diff, start = blocks("manage-destinations", heading, "sh")
+        stop, init, _diff, start = blocks("destinations", heading, "sh")
         init = init.replace("/mnt/new-backups --encrypt", flags)
         self.host.must("bash", "-ec", stop + init + start)
         self.host.must("mv", "/etc/etcd-warden/recovery.key", "/root/stored.key")
@@ -86,7 +86,7 @@ class Reconfigure(unittest.TestCase):
         self.await_upload("/mnt/backups", ".db.zst.age")
 
     def add_second_destination(self) -> None:
-        section = ("manage-destinations", "Add a second destination")
+        section = ("destinations", "Add a second destination")
         steps = Procedure(*section)
         steps.run(self.host, 1)
         [entry] = blocks(*section, "text")

@@ -9,7 +9,7 @@ from html.parser import HTMLParser
 from pathlib import Path
 from urllib.parse import urldefrag, urljoin, urlsplit
 
-from commands import WARDEN
+from commands import WARDEN, run
 from pages import ROOT, Page, every_page
 
 sys.path.insert(0, str(ROOT / "tests"))
@@ -36,6 +36,19 @@ ONLY_IN_THE_REPOSITORY = {
     "prometheus.yml",
     "prometheusrule.yaml",
     "warden.yaml",
+}
+# Pages that were merged into others, with the heading at which their text now starts.
+MERGED = {
+    "manage-destinations": "Manage destinations",
+    "object-lock": "Object lock",
+    "key-rotation": "Key rotation",
+    "backup-files": "Backup files",
+    "sharing-a-node": "Sharing a node with etcd",
+    "k3s-and-rke2": "K3s and RKE2",
+    "k0s": "k0s",
+    "openshift": "OpenShift and OKD",
+    "talos": "Talos",
+    "questions": "etcd-warden manual",
 }
 
 
@@ -143,6 +156,14 @@ class ServedManual(unittest.TestCase):
         if path.suffix != ".md":
             return path.name
         return path.parent.name if path.stem == "README" else path.stem
+
+    def test_merged_pages_keep_their_names(self) -> None:
+        for topic, heading in MERGED.items():
+            with self.subTest(topic):
+                response = request(f"{self.warden.url}/docs/{topic}")
+                self.assertEqual(200, response.status)
+                self.assertIn(heading.lower().replace(" ", "-"), Document(response.text).anchors)
+                self.assertEqual(heading, run(WARDEN, "help", topic).stdout.splitlines()[0])
 
     def test_a_page_for_a_cluster_has_its_addresses(self) -> None:
         url = f"{self.warden.url}/docs/runbooks?cluster=staging"

@@ -166,7 +166,7 @@ def check_alerts(world: World) -> None:
     if world.monitoring.warden not in world.present_wardens():
         raise NotCheckedError("a fault keeps the daemon that Prometheus scrapes from answering")
     if not _can_detect_failure(world, world.monitoring.warden):
-        raise NotCheckedError("a follower reports this as unknown; see docs/platforms/k0s.md")
+        raise NotCheckedError("a follower reports this as unknown; see `etcd-warden help k0s`")
     _await_hidden_members(world, world.monitoring.warden)
     is_outage = blocked == set(world.cluster.members)
     alerts: list[dict[str, Any]] = []

@@ -6,6 +6,7 @@
 
 #include "exporter/manual/markdown.h"
 #include "exporter/manual/render.h"
+#include "exporter/manual/topics.h"
 #include "exporter/page/page.h"
 #include "tests/unit/page/markup.h"
 
@@ -35,6 +36,18 @@ TEST(ManualPages, AreFoundByTheirTopic) {
   EXPECT_EQ(FindPage("runbooks")->path, "alerts/runbooks/README.md");
   EXPECT_EQ(FindPage("nothing"), nullptr);
   EXPECT_EQ(FindPage(""), nullptr);
+}
+
+TEST(ManualPages, EveryAliasLeadsToAPageAndItsSection) {
+  for (const TopicAlias& alias : TopicAliases()) {
+    const Page* page = FindPage(alias.name);
+    ASSERT_NE(page, nullptr) << alias.name;
+    std::set<std::string> links;
+    std::set<std::string> anchors;
+    Collect(ParseMarkdown(page->text), links, anchors);
+    EXPECT_TRUE(alias.section.empty() || anchors.contains(std::string(alias.section)))
+        << alias.name;
+  }
 }
 
 TEST(ManualPages, EveryTopicIsThereOnce) {

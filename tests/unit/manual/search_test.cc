@@ -21,7 +21,7 @@ TEST(ManualSearch, RanksTheRightPageFirst) {
       {"How do I restore a deleted namespace?", "deleted-keys"},
       {"how much CPU and memory do I need", "requirements"},
       {"replace a failed member", "members"},
-      {"replace a member on Talos", "talos"},
+      {"replace a member on Talos", "distributions#replace-a-member-on-talos"},
       {"rpc error: code = Unavailable desc = etcdserver: no leader", "errors#etcdserver-no-leader"},
       {"panic: tocommit(4512) is out of range [lastIndex(0)]", "errors#tocommit"},
       {R"({"level":"warn","msg":"apply request took too long","took":"3s"})", "errors#apply"},
@@ -40,7 +40,7 @@ TEST(ManualSearch, IgnoresConversationalWords) {
   }
 }
 
-TEST(ManualSearch, FindsARunbookThroughACommonQuestion) {
+TEST(ManualSearch, FindsARunbookByItsSymptom) {
   const std::string link = Search("Why are leader elections so frequent?").at(0).link;
   EXPECT_TRUE(link.starts_with("EtcdFrequentLeaderChanges")) << link;
 }
