@@ -165,8 +165,10 @@ def measure_idle(lab: Laboratory) -> Outcome:
 
 
 def compare(result: Result, ours: Times, theirs: Times, threshold: float) -> Outcome:
-    compared = replace(result, baseline_value=duration(theirs), ratio=ratio(ours, theirs))
-    return judge(compared, compared.ratio, threshold)
+    # The page shows the quotient of the two times that it prints. The threshold applies to the
+    # median ratio of the turns, which background load affects less.
+    compared = replace(result, baseline_value=duration(theirs), ratio=ours.p50 / theirs.p50)
+    return judge(compared, ratio(ours, theirs), threshold)
 
 
 def judge(result: Result, measured: float | None, threshold: float) -> Outcome:
