@@ -165,7 +165,7 @@ scrape:
   timeout: 10s                              # maximum duration, even if Prometheus allows more
   timeout_offset: 500ms                     # subtracted from Prometheus's timeout
   max_concurrent: 40                        # excess scrapes and probes get 503
-  message_labels: false                     # default: true, for older rule files
+  message_labels: false                     # default: true
 
 # Allowed targets for /probe?target=HOST:PORT&module=NAME. Omit to disable.
 probe:
