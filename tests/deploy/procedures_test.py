@@ -19,7 +19,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from steps import Procedure, edit, follow, shell
+from steps import Procedure, edit, follow, read_section, shell
 
 from lab import debian
 from lab.debian_cluster import SHARE, boot_cluster
@@ -330,6 +330,13 @@ class SingleHost(Site):
         host = self.first
         host.write("/var/lib/etcd-warden-recover/snapshot.db", "left by a recovery")
         host.shell("rm /etc/prometheus/etcd-*")
+        heartbeat = read_section("without-prometheus", "Set up a heartbeat")
+        units = re.findall(r"(?ms)^ *```ini\n(.*?)^ *```", heartbeat)
+        for suffix, unit in zip(("service", "timer"), units, strict=True):
+            # If the timer fires during the test, it must not call a heartbeat service.
+            text = re.sub(r"https://\S+", "file:///dev/null", unit)
+            host.write(f"/etc/systemd/system/etcd-warden-heartbeat.{suffix}", text)
+        host.must("systemctl", "enable", "--now", "etcd-warden-heartbeat.timer")
         with follow("installation", "Uninstall") as steps:
             steps.run(host, 2, 3, 4, 5, 6)
             self.assertNotIn("etcd-warden", steps.run(host, 7))
