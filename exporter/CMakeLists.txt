@@ -357,7 +357,8 @@ add_custom_command(
 warden_module(manual
   LAYER faces
   USES base page
-  SOURCES html.cc markdown.cc navigation.cc pages.cc search.cc terminal.cc topics.cc values.cc
+  SOURCES html.cc markdown.cc navigation.cc pages.cc search.cc search_hints.cc terminal.cc topics.cc
+          values.cc
   LIBRARIES PkgConfig::MD4C)
 target_sources(warden_manual PRIVATE ${manual_source})
 

@@ -8,6 +8,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/manual/markdown.h"
+#include "exporter/manual/search_hints.h"
 #include "exporter/manual/topics.h"
 
 namespace warden::manual {
@@ -86,6 +87,7 @@ struct IndexedSection {
   std::string heading;
   std::string body = {};
   std::vector<std::string> error_texts = {};  // only in the error catalogue
+  std::string question = {};                  // the common question that links here, if any
 };
 
 void IndexBlock(const Block& block, IndexedSection& section) {
@@ -148,6 +150,14 @@ std::vector<IndexedSection> IndexPages(std::span<const Page> pages) {
   Block entries = ParseMarkdown(contents.text);
   ResolveLinks(entries, contents, "");
   IndexContents(entries, sections);
+  for (const SearchHint& hint : SearchHints()) {
+    const auto target = std::ranges::find_if(
+        sections, [&](const IndexedSection& each) { return each.result.link == hint.link; });
+    if (target == sections.end()) continue;
+    IndexedSection entry = *target;
+    entry.question = ToTerms(hint.question);
+    sections.push_back(std::move(entry));
+  }
   // A heading that only groups subsections answers nothing.
   std::erase_if(sections, [](const IndexedSection& each) {
     return each.body == each.heading && each.result.link != each.page->topic;
@@ -256,9 +266,9 @@ double ScoreSection(const IndexedSection& section, const std::string& query,
   double covered = 0;
   double total = 0;
   for (const auto& [term, weight] : weights) {
-    const double matches = CountMatches(section.body, term) / length +
-                           4 * CountMatches(section.heading, term) +
-                           CountMatches(section.page_title, term);
+    const double matches =
+        CountMatches(section.body, term) / length + 4 * CountMatches(section.heading, term) +
+        4 * CountMatches(section.question, term) + CountMatches(section.page_title, term);
     score += weight * matches / (matches + kSaturation);
     const double share = IsFiller(term) ? 0.1 : 1;
     total += share;
@@ -270,6 +280,8 @@ double ScoreSection(const IndexedSection& section, const std::string& query,
   const double phrase = std::max({ScorePhrase(section.heading, query, weights) / 2,
                                   ScorePhrase(query, section.heading, weights),
                                   ScorePhrase(query, section.body, weights) / 10});
+  // The answer to a common question is a likely target, whatever kind of page it is on.
+  if (!section.question.empty()) return (score + phrase) * 1.1;
   // Sharing single words with an error message means little.
   if (section.page->topic == kErrorsTopic && phrase == 0) score *= 0.8;
   return (score + phrase) * WeighPage(*section.page, weights);

@@ -2,7 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <utility>
+
+#include "exporter/manual/search_hints.h"
 
 namespace warden::manual {
 namespace {
@@ -40,9 +43,17 @@ TEST(ManualSearch, IgnoresConversationalWords) {
   }
 }
 
-TEST(ManualSearch, FindsARunbookByItsSymptom) {
+TEST(ManualSearch, FindsARunbookThroughACommonQuestion) {
   const std::string link = Search("Why are leader elections so frequent?").at(0).link;
   EXPECT_TRUE(link.starts_with("EtcdFrequentLeaderChanges")) << link;
+}
+
+// Fails if a heading is renamed without its hint.
+TEST(ManualSearch, EveryHintLeadsToItsSection) {
+  for (const SearchHint& hint : SearchHints()) {
+    const std::vector<SearchResult> results = Search(hint.question);
+    EXPECT_EQ(std::ranges::count(results, hint.link, &SearchResult::link), 1) << hint.question;
+  }
 }
 
 TEST(ManualSearch, LeadsToTheErrorCatalogueForAnUnknownLogLine) {

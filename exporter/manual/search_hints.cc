@@ -1,0 +1,92 @@
+#include "exporter/manual/search_hints.h"
+
+#include <array>
+
+namespace warden::manual {
+namespace {
+
+constexpr auto kSearchHints = std::to_array<SearchHint>({
+    {"Where do I download it, and what is the license?", "evaluation#where-do-i-get-it"},
+    {"Is it mature and ready for production?", "evaluation#what-has-never-been-tested"},
+    {"Is it read-only, or can it modify my cluster automatically?",
+     "evaluation#what-does-it-write-to-etcd"},
+    {"Who tells me when the daemon dies or crashes?", "evaluation#who-notices-when-it-dies"},
+    {"How much data can I lose?", "rpo-and-rto#recovery-point-objective-rpo"},
+    {"How long does a restore take?", "rpo-and-rto#recovery-time-objective-rto"},
+    {"What if I lose the encryption key?", "encryption#what-recoverykey-contains"},
+    {"Why won't etcd start?", "errors#etcd-wont-start"},
+    {"How do I recover from lost quorum?", "restore#recovery-methods"},
+    {"Can I repair a corrupt database without a backup?", "salvage#salvage-a-member-in-place"},
+    {"What happens to Kubernetes when etcd is down?", "faq#what-happens-when-etcd-is-down"},
+    {"Why is a member unhealthy or unreachable?", "EtcdMemberUnreachable"},
+    {"Why is data inconsistent between members?", "EtcdHashMismatch"},
+    {"How do I take a backup of an etcd cluster?", "backups#take-a-backup-manually"},
+    {"What does a snapshot include? Must I save one on each member?", "backups#what-to-back-up"},
+    {"Can I copy the data directory as a backup?", "backups#what-to-back-up"},
+    {"How often should I take snapshots, and how many should I keep?", "backups#retention"},
+    {"How do I schedule snapshots to S3?", "destinations#amazon-s3"},
+    {"Are incremental backups possible?", "point-in-time-recovery"},
+    {"What about Velero, EKS, GKE or AKS?", "backups#what-to-back-up"},
+    {"How do I verify that a snapshot is valid?", "restore-tests#which-check-to-use"},
+    {"How do I restore a cluster from a snapshot?", "restore#restore-a-specific-backup"},
+    {"Must I stop etcd and kube-apiserver to restore?", "manual-restore#3-stop-the-cluster"},
+    {"Why didn't etcdctl snapshot restore restore my data?",
+     "errors#data-is-missing-after-a-restore"},
+    {"How do I migrate or clone a cluster?", "manual-restore#plan-options"},
+    {"Can I restore to a different version?", "support-matrix#etcd-versions"},
+    {"Why does the database keep growing?", "errors#the-database-keeps-growing"},
+    {"Which keys use the most space?", "key-history#what-fills-the-database"},
+    {"How do I shrink a full database?", "defragmentation#clear-a-nospace-alarm"},
+    {"Why didn't compaction and defrag shrink the database?",
+     "defragmentation#the-database-did-not-shrink-after-defrag"},
+    {"Why do members differ in size?", "EtcdDatabaseSizeSkew"},
+    {"What is the maximum value size?", "errors#etcdserver-request-is-too-large"},
+    {"How does auto-compaction differ from defragmentation?", "defragmentation#compaction"},
+    {"Which metrics monitor size and fragmentation?",
+     "defragmentation#database-size-quota-and-fragmentation"},
+    {"How do I increase the size limit?", "defragmentation#database-size-quota-and-fragmentation"},
+    {"How often should I defragment?", "defragmentation#scheduled-defragmentation"},
+    {"Is defragmentation safe? Does it cause downtime?", "defragmentation#impact-on-the-cluster"},
+    {"Can I clean up WAL files?", "faq#can-i-delete-wal-or-snap-files"},
+    {"How many members and zones do I need? Stacked or external?", "faq#how-many-members"},
+    {"How do I replace or rejoin a failed member?", "members#replace-a-member"},
+    {"How do I add a new node, scale down, or change an IP address or the leader?",
+     "members#add-or-remove-members"},
+    {"How do I do a rolling restart, reboot or shutdown?", "faq#restart-and-shutdown"},
+    {"How do I upgrade or downgrade?", "faq#upgrade-or-downgrade-etcd"},
+    {"What does --initial-cluster-state do?", "faq#change-flags"},
+    {"How do I move data to another disk?", "faq#move-the-data-directory"},
+    {"Which ports does etcd use? Do I need a load balancer?", "faq#ports-urls-and-load-balancers"},
+    {"How do I run etcdctl on Kubernetes?", "runbooks#etcdctl-in-a-static-pod"},
+    {"Where are the logs, configuration and data?", "runbooks#where-things-are"},
+    {"How do I view the stored data? Is it encrypted?", "faq#list-and-read-keys"},
+    {"How do I update expiring certificates without downtime?",
+     "certificates#renew-or-rotate-certificates"},
+    {"How do I switch from HTTP to HTTPS, or restrict ciphers?", "certificates#enable-tls"},
+    {"How do I enable RBAC or reset a forgotten root password?", "etcd-authentication"},
+    {"Is etcd healthy, and who is the leader?", "monitoring#check-cluster-health"},
+    {"Which etcd metrics should I monitor in Prometheus?", "monitoring#key-metrics"},
+    {"Why can't kube-prometheus-stack scrape etcd?", "kubernetes#prometheus-and-alertmanager"},
+    {"Why does Grafana show no data?", "monitoring#through-etcd-warden"},
+    {"Is an upstream alert (insufficient members, failed gRPC requests) a false positive?",
+     "alerts#upstream-etcd-mixin-alerts"},
+    {"Which endpoints should probes use?", "monitoring#check-cluster-health"},
+    {"Why is disk I/O high when idle?", "faq#hardware-and-disk-speed"},
+    {"Why are leader elections or changes so frequent?", "EtcdFrequentLeaderChanges"},
+    {"Why are requests slow?", "EtcdSlowApplies"},
+    {"Why is fsync latency high?", "EtcdWalFsyncSlow"},
+    {"Why does memory usage increase?", "errors#high-memory-usage"},
+    {"Why is CPU usage high?", "errors#high-cpu-usage"},
+    {"Is my hardware or disk fast enough?", "faq#hardware-and-disk-speed"},
+    {"How do I tune timeouts for high latency?",
+     "faq#tune-the-heartbeat-interval-and-election-timeout"},
+    {"Do backups affect performance?", "performance#impact-on-write-latency"},
+});
+
+}  // namespace
+
+std::span<const SearchHint> SearchHints() {
+  return kSearchHints;
+}
+
+}  // namespace warden::manual
