@@ -2,7 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <utility>
+
+#include "exporter/manual/search_hints.h"
 
 namespace warden::manual {
 namespace {
@@ -21,7 +24,7 @@ TEST(ManualSearch, RanksTheRightPageFirst) {
       {"How do I restore a deleted namespace?", "deleted-keys"},
       {"how much CPU and memory do I need", "requirements"},
       {"replace a failed member", "members"},
-      {"replace a member on Talos", "talos"},
+      {"replace a member on Talos", "distributions#replace-a-member-on-talos"},
       {"rpc error: code = Unavailable desc = etcdserver: no leader", "errors#etcdserver-no-leader"},
       {"panic: tocommit(4512) is out of range [lastIndex(0)]", "errors#tocommit"},
       {R"({"level":"warn","msg":"apply request took too long","took":"3s"})", "errors#apply"},
@@ -43,6 +46,14 @@ TEST(ManualSearch, IgnoresConversationalWords) {
 TEST(ManualSearch, FindsARunbookThroughACommonQuestion) {
   const std::string link = Search("Why are leader elections so frequent?").at(0).link;
   EXPECT_TRUE(link.starts_with("EtcdFrequentLeaderChanges")) << link;
+}
+
+// Fails if a heading is renamed without its hint.
+TEST(ManualSearch, EveryHintLeadsToItsSection) {
+  for (const SearchHint& hint : SearchHints()) {
+    const std::vector<SearchResult> results = Search(hint.question);
+    EXPECT_EQ(std::ranges::count(results, hint.link, &SearchResult::link), 1) << hint.question;
+  }
 }
 
 TEST(ManualSearch, LeadsToTheErrorCatalogueForAnUnknownLogLine) {
