@@ -37,6 +37,12 @@ bool HasOnlyDeletions(std::int64_t revision, std::string_view content) {
   return KeepPuts(revision, content) == EncodeRevision(revision, {});
 }
 
+// Even without a segment, these times are recovery points: the cluster stayed at the base revision.
+// That is common after a restore, because a bumped revision has no changes to serve as the link.
+bool HasExactTimes(const std::vector<Period>& periods) {
+  return !periods.empty() && !periods.back().is_inexact;
+}
+
 }  // namespace
 
 Status Recorder::Resume() {
@@ -93,20 +99,23 @@ Status Recorder::Close(Chain chain, const std::string& reason) const {
 
 Status Recorder::ContinueChain(const Chain& chain, const ArchiveListing& listing) {
   const SegmentFile* last = listing.NewestCompleteOf(chain);
-  // Nothing was written.
-  if (last == nullptr && chain.covered_revision <= chain.RecordedAfter())
-    return store_.Remove(chain);
-  if (last == nullptr || last->last < chain.covered_revision) {
+  const bool is_empty = last == nullptr && chain.covered_revision <= chain.RecordedAfter();
+  if (is_empty && !HasExactTimes(chain.periods)) return store_.Remove(chain);
+  if (!is_empty && (last == nullptr || last->last < chain.covered_revision)) {
     return Close(chain, "the newest segment is missing");
   }
   if (!chain.quarantined.empty()) return Close(chain, chain.quarantined);
-  const Result<Segment> segment = store_.Read(*last);
-  if (!segment.ok()) return Close(chain, segment.error().message());
-  segment->ForEach([&](const ArchivedRevision& revision) {
-    if (revision.revision == segment->last()) last_content_ = revision.content;
-    return true;
-  });
-  UseChain(chain, segment->last(), segment->last());
+  if (last != nullptr) {
+    const Result<Segment> segment = store_.Read(*last);
+    if (!segment.ok()) return Close(chain, segment.error().message());
+    segment->ForEach([&](const ArchivedRevision& revision) {
+      if (revision.revision == segment->last()) last_content_ = revision.content;
+      return true;
+    });
+    last_ = segment->last();
+  }
+  const std::int64_t newest = is_empty ? chain.lowest_base() : last_;
+  UseChain(chain, is_empty ? chain.after : last_, newest);
   is_inherited_ = !options_.writer.empty() && chain.writer != options_.writer;
   if (!is_inherited_ || chain.periods.empty()) return {};
   // The periods of the next chain begin where those of this chain end.
@@ -116,7 +125,7 @@ Status Recorder::ContinueChain(const Chain& chain, const ArchiveListing& listing
   end.from = end.to;
   end.first_revision = end.last_revision;
   end.clock_step = 0;
-  tracker_.emplace(clock_, std::vector{end}, last_);
+  tracker_.emplace(clock_, std::vector{end}, newest);
   return {};
 }
 
@@ -129,12 +138,13 @@ std::string Recorder::NewChainId() {
 Status Recorder::TakeOver() {
   if (!std::exchange(is_inherited_, false)) return {};
   const Chain earlier = *chain_;
+  const bool is_empty = last_content_.empty();
   Chain next{.id = NewChainId(),
              .cluster_id = earlier.cluster_id,
-             .after = last_ - 1,
+             .after = is_empty ? earlier.after : last_ - 1,
              .periods = tracker_->periods(),
              .quota_bytes = earlier.quota_bytes,
-             .begins_with_link = true,
+             .begins_with_link = !is_empty || earlier.begins_with_link,
              .writer = options_.writer,
              .follows = earlier.id};
   next.began_at = clock_.Now() - next.StepsBack();
@@ -143,7 +153,7 @@ Status Recorder::TakeOver() {
   recorded_.chain = next.id;
   recorded_.after = recorded_.completed = next.after;
   chain_ = std::move(next);
-  WARDEN_RETURN_IF_ERROR(Append(last_, std::exchange(last_content_, {})));
+  if (!is_empty) WARDEN_RETURN_IF_ERROR(Append(last_, std::exchange(last_content_, {})));
   WARDEN_RETURN_IF_ERROR(Sync());
   return Close(earlier, "etcd-warden was restarted");
 }
@@ -167,7 +177,14 @@ void Recorder::UseChain(Chain chain, std::int64_t last, std::int64_t newest) {
 }
 
 Result<std::int64_t> Recorder::WatchFrom(std::int64_t newest) {
-  if (chain_ && last_content_.empty()) {
+  if (chain_ && last_content_.empty() && HasExactTimes(tracker_->periods())) {
+    if (newest == chain_->lowest_base()) {
+      begin_at_ = chain_->begins_with_link ? newest : 0;
+      return last_ + 1;
+    }
+    // Without an archived revision, nothing shows that the new ones continue the same history.
+    WARDEN_RETURN_IF_ERROR(End("the first changes were made while archiving was interrupted"));
+  } else if (chain_ && last_content_.empty()) {
     WARDEN_RETURN_IF_ERROR(store_.Remove(*chain_));
     chain_.reset();
     recorded_ = {};

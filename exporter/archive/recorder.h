@@ -68,7 +68,7 @@ class Recorder {
   std::int64_t lowest_base() const { return chain_ ? chain_->lowest_base() : 0; }
   // From which revision to watch a cluster at the revision `newest`. The newest revision of the
   // chain has to come again: if it is another one now, the cluster has another history. A chain
-  // without a revision begins anew.
+  // without a revision continues only if the cluster's revision has not changed.
   Result<std::int64_t> WatchFrom(std::int64_t newest);
 
   // A failure of this and of the next function leaves the recorder useless until Resume.

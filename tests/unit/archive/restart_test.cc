@@ -144,6 +144,74 @@ TEST_F(RestartTest, IsNoGapHereOrAtTheDestination) {
   }
 }
 
+class IdleRestartTest : public ArchiveTest {
+ protected:
+  // As after a restore that bumped the revision, the watch has no changes for the newest revision.
+  void Watch(Recorder& recorder) {
+    ASSERT_EQ(*recorder.WatchFrom(history_.last()), history_.last());
+    ASSERT_TRUE(recorder.Accept(FirstMessage(history_.last())).ok());
+    for (int i = 0; i < 10; ++i) {
+      clock_.Advance(Seconds(1));
+      Confirm(recorder, history_.last());
+      ASSERT_TRUE(recorder.Look().ok());
+    }
+    ASSERT_TRUE(recorder.Finish().ok());
+  }
+
+  testing::History history_{3};
+};
+
+TEST_F(IdleRestartTest, EqualRevisionsLeaveNoGap) {
+  history_.Play(10);
+  const std::int64_t idle = history_.last();
+  AddBackup(history_, clock_.Now());
+  std::vector<WallTime> moments;
+  for (const std::string writer : {"first", "first", "second", "third"}) {
+    Recorder recorder(store_, clock_, {.writer = writer});
+    ASSERT_TRUE(recorder.Resume().ok());
+    for (int connection = 0; connection < 2; ++connection) {
+      clock_.Advance(Seconds(20));
+      Watch(recorder);
+      moments.insert(moments.end(), {clock_.Now() - Seconds(5), clock_.Now() + Seconds(5)});
+    }
+    if (writer != "third") continue;
+    history_.Play(1);
+    ASSERT_TRUE(recorder.Accept(MessageWith(history_, idle + 1, idle + 1)).ok());
+    Confirm(recorder, idle + 1);
+    ASSERT_TRUE(recorder.Finish().ok());
+  }
+  moments.pop_back();
+  const Coverage coverage = FindCoverage(OpenReader(), Backups());
+  EXPECT_EQ(coverage.ranges.size(), 1U);
+  EXPECT_TRUE(coverage.holes.empty());
+  for (const WallTime moment : moments) {
+    const Result<FoundMoment> found = Find({.time = moment});
+    ASSERT_TRUE(found.ok()) << found.status().message();
+    EXPECT_EQ(found->revision, idle);
+  }
+  EXPECT_EQ(Find({})->revision, idle + 1);
+}
+
+TEST_F(IdleRestartTest, WritesDuringThePauseLeaveAGapAndKeepTheEarlierWindow) {
+  history_.Play(10);
+  const std::int64_t idle = history_.last();
+  AddBackup(history_, clock_.Now());
+  Recorder first(store_, clock_, {.writer = "first"});
+  Watch(first);
+  const WallTime stopped = clock_.Now();
+  history_.Play(3);
+  clock_.Advance(Seconds(20));
+  AddBackup(history_, clock_.Now());
+  Recorder second(store_, clock_, {.writer = "second"});
+  ASSERT_TRUE(second.Resume().ok());
+  Watch(second);
+
+  const Result<FoundMoment> before = Find({.time = stopped - Seconds(5)});
+  ASSERT_TRUE(before.ok()) << before.status().message();
+  EXPECT_EQ(before->revision, idle);
+  EXPECT_FALSE(Find({.time = stopped + Seconds(10)}).ok());
+}
+
 TEST_F(RestartTest, TheTimesOfWritesDuringThePauseAreUnknown) {
   const WallTime pause = clock_.Now() + Seconds(30);
   history_.Play(3);
