@@ -43,15 +43,15 @@ void Audit::Note(const Request& request, const Response& response, SteadyTime no
               {"path", path},
               {"code", response.code},
               {"reason", response.refusal},
-              {"left_out", left_out}});
+              {"suppressed_lines", left_out}});
   } else {
-    log_.Log(LogLevel::kInfo, "request carried out",
+    log_.Log(LogLevel::kInfo, "request completed",
              {{"client", request.client},
               {"user", user},
               {"method", request.method},
               {"path", path},
               {"code", response.code},
-              {"left_out", left_out}});
+              {"suppressed_lines", left_out}});
   }
 }
 

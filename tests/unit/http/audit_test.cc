@@ -59,7 +59,7 @@ TEST_F(AuditTest, LimitsTheLinesOfEachClientAndCountsTheRest) {
   EXPECT_EQ(Lines(), static_cast<std::size_t>(Audit::kLinesAtOnce + 2)) << "others are not drowned";
   now_ += Audit::kInterval;
   Note("10.0.0.1", 401);
-  EXPECT_TRUE(log_.Contains("left_out=5")) << log_.lines().back();
+  EXPECT_TRUE(log_.Contains("suppressed_lines=5")) << log_.lines().back();
 }
 
 TEST_F(AuditTest, KeepsABoundedNumberOfAccounts) {
