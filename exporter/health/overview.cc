@@ -86,6 +86,9 @@ Finding DescribeArchive(const archive::ArchiveSubject& subject, WallTime now) {
                          Relative(kept.spans.back().to, now)};
   const std::size_t gaps = std::max(kept.gaps, kept.spans.size() - 1);
   if (gaps > 0) check.found += "; " + Count(gaps, "earlier gap");
+  // After an interruption, the newest window can be seconds long while hours are restorable.
+  if (kept.spans.size() > 1)
+    check.found += "; oldest recovery point " + Relative(kept.spans.front().from, now);
   if (kept.unchecked > 0)
     check.found += "; " + Count(kept.unchecked, "older segment") + " not read";
   if (gaps + kept.unchecked == 0) return check;
