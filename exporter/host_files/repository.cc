@@ -173,7 +173,7 @@ Result<std::vector<TreeEntry>> Repository::Decrypt(const offsite::FileVersion& v
       },
       env_.After(kReadTimeout));
   if (identity_file.empty() || decrypted.code() == Code::kPermissionDenied) {
-    return decrypted.WithRemedy("add --identity with the private key for " +
+    return decrypted.WithRemedy("add --key-file with the private key for " +
                                 Join(version.recipients, " or "));
   }
   WARDEN_RETURN_IF_ERROR(decrypted);

@@ -26,7 +26,7 @@ class ManualSteps {
 
   std::vector<NextStep> ForStaticPods() {
     for (const char* until : {"stopped", "swapped", "etcd"})
-      RestoreOnAll({"--kubeadm", "--yes", "--until", until});
+      RestoreOnAll({"--kubeadm", "--yes", "--stop-after", until});
     RunOn(local_.member.name, check_);
     RestoreOnAll({"--kubeadm", "--yes"});
     return steps_;

@@ -16,13 +16,13 @@ namespace {
 struct Ending {
   Stage stage;
   const char* name;
-  const char* later;  // the later values of --until
+  const char* later;  // the later values of --stop-after
   const char* next;   // what the next run does
 };
 constexpr std::array<Ending, 3> kEndings = {{
-    {Stage::kStopping, "stopped", ", or with --until swapped or etcd",
+    {Stage::kStopping, "stopped", ", or with --stop-after swapped or etcd",
      "waits until the other members are down, and then replaces the old data with the new data"},
-    {Stage::kSwapping, "swapped", ", or with --until etcd", "starts etcd on the new data"},
+    {Stage::kSwapping, "swapped", ", or with --stop-after etcd", "starts etcd on the new data"},
     {Stage::kStarting, "etcd", "",
      "waits until etcd is healthy, which needs a quorum of started members, and then starts the "
      "control plane"},
@@ -35,7 +35,7 @@ std::string QuoteEnding(Stage stage) {
 std::string DescribeNextRun(Stage stage, const MemberRun& member) {
   const Ending& ending = *std::ranges::find(kEndings, stage, &Ending::stage);
   return fmt::format(
-      "to continue, run the same command without --until{}: it {}; `{}` undoes the restore",
+      "to continue, run the same command without --stop-after{}: it {}; `{}` undoes the restore",
       ending.later, ending.next, member.env.progress.printer()(UndoCommand(member.journal)));
 }
 

@@ -117,7 +117,7 @@ Finding RemarkOnPacking(const offsite::UnpackedFile& file) {
   return PlanNote("snapshot",
                   "the file is packed (" + Join(file.layers(), ", ") +
                       "): etcd's own tools can read it only after it is unpacked" +
-                      (is_encrypted ? ", and `restore run` needs --identity FILE" : ""));
+                      (is_encrypted ? ", and `restore run` needs --key-file FILE" : ""));
 }
 
 Finding RemarkOnWindow(const recovery_point::RecoveryWindow& window) {

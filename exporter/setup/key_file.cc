@@ -94,7 +94,7 @@ Result<KeyFile> KeyFile::Read(const Files::Path& file) {
   const KeyText text = ParseKeyText(bytes);
   if (text.manifest_keys.empty()) {
     return Status(Code::kInvalidArgument, file.string() + " has only an age private key",
-                  "give this file with --identity, and manifest.key with --key-file");
+                  "the signing key is in recovery.key or manifest.key");
   }
   KeyFile read{.manifest_keys = text.manifest_keys,
                .age_identity = text.age_identities.empty() ? "" : text.age_identities.front(),

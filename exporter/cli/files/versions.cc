@@ -178,16 +178,18 @@ Run DeclareFilesList(CLI::App& app) {
 Run DeclareFilesExtract(CLI::App& app) {
   auto flags = std::make_shared<FilesExtractFlags>();
   app.add_option("backup", flags->query.backup,
-                 "The ID of the backup that you restore; default: \"latest\", the newest files");
+                 "The ID of the backup that you restore; default: \"latest\", the newest files")
+      ->type_name("ID");
   app.add_option("--output", flags->output, "Directory to write the files below")
       ->type_name("DIR")
       ->required();
   app.add_option("--at-time", flags->time, "Extract the files as of this time")->type_name("TIME");
-  app.add_option("--host", flags->query.host, "Extract this host's files; default: the local host")
+  app.add_option("--from-host", flags->query.host,
+                 "Extract this host's files; default: the local host")
       ->type_name("NAME");
   app.add_option("--id", flags->query.id, "Extract this version from `files list`")
       ->type_name("ID")
-      ->excludes("backup", "--at-time", "--host");
+      ->excludes("backup", "--at-time", "--from-host");
   app.add_flag("--replace", flags->replaces,
                "Replace files that differ, and keep the old ones under hidden names");
   flags->source.Declare(app);

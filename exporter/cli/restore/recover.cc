@@ -375,7 +375,7 @@ Run DeclareRecover(CLI::App& app) {
   app.add_option("--timeout", flags->timeout, "Timeout for each step")
       ->type_name("DURATION")
       ->capture_default_str();
-  app.add_option("--report", flags->report,
+  app.add_option("--output", flags->report,
                  "Report file. Default: a new file in the current directory")
       ->type_name("FILE");
   flags->connection.Declare(app, "5s", {.limits_requests = true});

@@ -54,7 +54,7 @@ TEST_F(Kubeadm, EndsAfterTheStepThatWasAskedForAndGoesOnWithTheNextCall) {
     for (int repeated = 0; repeated < 2; ++repeated) {
       options.until = until;
       EXPECT_TRUE(Run().ok());
-      EXPECT_TRUE(Said({fmt::format("\"{}\"", UntilName(until)), "--until"})) << events;
+      EXPECT_TRUE(Said({fmt::format("\"{}\"", UntilName(until)), "--stop-after"})) << events;
       EXPECT_EQ(node.events, Events(kForward.begin(), kForward.begin() + events));
       EXPECT_EQ(node.Read(kDatabase), until == Stage::kStopping ? "old" : "new");
     }
