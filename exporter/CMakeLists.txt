@@ -419,7 +419,7 @@ warden_module(cli
           cluster/alarm_list.cc cluster/defragment.cc cluster/doctor.cc cluster/endpoint.cc cluster/health.cc
           cluster/maintenance.cc
           cluster/member_change.cc cluster/member_replace.cc cluster/members.cc cluster/status.cc complete.cc
-          completion.cc examples.cc flags/backup_target.cc flags/config_flags.cc flags/connection.cc
+          completion.cc completion_values.cc examples.cc flags/backup_target.cc flags/config_flags.cc flags/connection.cc
           flags/destination_flags.cc flags/dry_run.cc flags/endpoint_flags.cc flags/key_flags.cc flags/plan_flags.cc
           flags/source_flags.cc help.cc help_text.cc keys/diff.cc keys/history.cc keys/report.cc keys/restore.cc
           keys/export.cc keys/past_values.cc output/activity_line.cc output/private_file.cc

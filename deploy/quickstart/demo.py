@@ -85,7 +85,7 @@ def delete_and_restore(shell: Shell) -> None:
     )
     shell.show("etcd-warden keys history --deleted -w summary")
     shell.show(
-        f"etcd-warden keys restore --incident {incident} --apply --receipt undo.json -w summary"
+        f"etcd-warden keys restore --incident {incident} --apply --output undo.json -w summary"
     )
 
     if read_keys(shell) != before:

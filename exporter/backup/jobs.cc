@@ -28,6 +28,7 @@ void Order::ListFields(RecordFields& fields) {
   if (fields.from() != nullptr) hold = std::clamp(hold, Seconds(0), config::kHoldMax);
   fields("skip_if_unchanged", skip_if_unchanged);
   fields("may_cross_floor", may_cross_floor, Presence::kAdded);
+  fields("reason", reason, Presence::kOptional);
 }
 
 void Job::ListFields(RecordFields& fields) {

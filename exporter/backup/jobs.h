@@ -27,6 +27,7 @@ struct Order {
   Seconds hold{0};
   bool skip_if_unchanged = false;
   bool may_cross_floor = false;  // only an operator's command sets it; see disk/policy.h
+  std::string reason = {};       // from `backup take --reason`; becomes a backup's first note
 
   void ListFields(RecordFields& fields);
   friend bool operator==(const Order&, const Order&) = default;

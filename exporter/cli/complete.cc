@@ -1,10 +1,12 @@
 #include "exporter/cli/complete.h"
 
 #include <algorithm>
+#include <optional>
 #include <string_view>
 #include <utility>
 
 #include "exporter/base/text.h"
+#include "exporter/cli/help_text.h"
 
 namespace warden::cli {
 namespace {
@@ -63,6 +65,20 @@ std::string Shortened(const std::string& text) {
   return ToSingleLine(text.substr(0, text.find('\n')), kDescriptionBytes);
 }
 
+std::optional<ValueKind> FindValueKind(const CLI::Option& option) {
+  const std::string name = option.nonpositional() ? option.get_name() : PositionalName(option);
+  const std::string type = option.get_type_name();
+  const auto is_one_of = [&](std::string_view names) {
+    return std::ranges::count(Split(names, ' '), name) > 0;
+  };
+  if (is_one_of("id backup") || type.ends_with("BACKUP-ID")) return ValueKind::kBackup;
+  if (type == "NAME|ID" || is_one_of("--member --from-member --gone")) return ValueKind::kMember;
+  if (type == "TOPIC") return ValueKind::kTopic;
+  if (!type.starts_with("NAME")) return std::nullopt;
+  if (is_one_of("--destination --from-destination")) return ValueKind::kDestination;
+  return name == "--cluster" ? std::optional(ValueKind::kCluster) : std::nullopt;
+}
+
 class Offers {
  public:
   // Of what follows `kept`, which stays.
@@ -74,7 +90,13 @@ class Offers {
     }
   }
 
-  void AddValues(const CLI::Option& option) {
+  void AddValues(const CLI::Option& option, const ValueSource& source,
+                 const std::map<std::string, std::string>& flags) {
+    if (const std::optional<ValueKind> kind = FindValueKind(option); kind && source) {
+      // `backup delete`, for example, wants an explicit ID.
+      if (option.get_description().find("\"latest\"") != std::string::npos) Add("latest", "");
+      for (const Offer& each : source({*kind, typed_, flags})) Add(each.word, each.description);
+    }
     for (const std::string& word : WordsOf(option.get_type_name())) {
       if (IsLower(word)) Add(word, "");
       if (word == "DIR" && result_.paths == Paths::kNone) result_.paths = Paths::kDirectories;
@@ -91,9 +113,7 @@ class Offers {
   void AddOptions(const CLI::App& app) {
     for (const CLI::Option* option : app.get_options()) {
       if (option->get_group().empty()) continue;
-      for (const std::string& spelling : SpellingsOf(*option)) {
-        Add(spelling, option->get_description());
-      }
+      for (const std::string& name : ListShownNames(*option)) Add(name, option->get_description());
     }
   }
 
@@ -112,15 +132,22 @@ struct CompletionCursor {
   std::size_t positionals = 0;
   bool only_positionals = false;
   bool unknown = false;
+  std::map<std::string, std::string> flags = {};
 
   void Pass(const std::string& word) {
     if (awaited != nullptr) {
-      awaited = nullptr;
+      flags[std::exchange(awaited, nullptr)->get_name()] = word;
     } else if (!only_positionals && word == "--") {
       only_positionals = true;
     } else if (!only_positionals && word.size() > 1 && word.starts_with('-')) {
-      const CLI::Option* option = FindOption(*app, word);
-      if (option != nullptr && TakesValue(*option)) awaited = option;
+      const std::size_t sign = word.find('=');
+      const CLI::Option* option = FindOption(*app, word.substr(0, sign));
+      if (option == nullptr || !TakesValue(*option)) return;
+      if (sign == std::string::npos) {
+        awaited = option;
+      } else {
+        flags[option->get_name()] = word.substr(sign + 1);
+      }
     } else if (const CLI::App* command = FindCommand(*app, word)) {
       app = command;
     } else {
@@ -144,7 +171,8 @@ struct CompletionCursor {
 
 }  // namespace
 
-Completion Complete(const CLI::App& root, std::span<const std::string> words) {
+Completion Complete(const CLI::App& root, std::span<const std::string> words,
+                    const ValueSource& source) {
   CompletionCursor cursor{.app = &root};
   if (words.empty()) return {};
   for (const std::string& word : words.first(words.size() - 1)) cursor.Pass(word);
@@ -156,17 +184,18 @@ Completion Complete(const CLI::App& root, std::span<const std::string> words) {
       sign != std::string::npos) {
     Offers offers(typed.substr(0, sign + 1), typed.substr(sign + 1));
     const CLI::Option* option = FindOption(*cursor.app, typed.substr(0, sign));
-    if (option != nullptr && TakesValue(*option)) offers.AddValues(*option);
+    if (option != nullptr && TakesValue(*option)) offers.AddValues(*option, source, cursor.flags);
     return std::move(offers).Take();
   }
   Offers offers("", typed);
   if (cursor.awaited != nullptr) {
-    offers.AddValues(*cursor.awaited);
+    offers.AddValues(*cursor.awaited, source, cursor.flags);
   } else if (!cursor.only_positionals && typed.starts_with('-')) {
     offers.AddOptions(*cursor.app);
   } else {
     if (!cursor.only_positionals) offers.AddCommands(*cursor.app);
-    if (const CLI::Option* next = cursor.NextPositional()) offers.AddValues(*next);
+    if (const CLI::Option* next = cursor.NextPositional())
+      offers.AddValues(*next, source, cursor.flags);
   }
   return std::move(offers).Take();
 }

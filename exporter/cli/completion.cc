@@ -1,4 +1,6 @@
 #include <array>
+#include <cstdlib>
+#include <future>
 #include <memory>
 #include <ostream>
 #include <string>
@@ -8,6 +10,7 @@
 #include "exporter/base/result.h"
 #include "exporter/cli/command.h"
 #include "exporter/cli/complete.h"
+#include "exporter/cli/completion_values.h"
 #include "exporter/cli/output/output.h"
 
 namespace warden::cli {
@@ -122,14 +125,24 @@ const CLI::App& RootOf(const CLI::App& app) {
   return *root;
 }
 
+// The shell is frozen until this process exits. A hung mount or name lookup cannot be canceled, so
+// the process exits without it.
+std::vector<Offer> ListValuesOrExit(const ValueQuery& query) {
+  constexpr Seconds kLookupTimeMax{2};
+  auto values = std::async(std::launch::async, ListCompletionValues, query);
+  if (values.wait_for(kLookupTimeMax) == std::future_status::timeout) std::_Exit(kFailed);
+  return values.get();
+}
+
 }  // namespace
 
 Run DeclareCompletion(CLI::App& app) {
   auto shell = std::make_shared<std::string>();
   app.add_option("shell", *shell, "Name of the shell")->required()->type_name("bash|zsh|fish");
   app.footer(
-      "Completes commands, options and file names. The Debian package installs all three\n"
-      "scripts.");
+      "Completes commands, options, file names, members and help topics. If you may read the "
+      "configuration and the backups, it also completes backup IDs, destinations and clusters. "
+      "The packages install all three scripts.");
   return [shell](Console& console) { return PrintScript(console, *shell); };
 }
 
@@ -139,7 +152,7 @@ Run DeclareCompleteWords(CLI::App& app) {
   app.add_option("words", *words,
                  "Words after the name of the program; the last word is incomplete");
   return [words, &app](Console& console) {
-    const Completion completion = Complete(RootOf(app), *words);
+    const Completion completion = Complete(RootOf(app), *words, ListValuesOrExit);
     for (const Offer& offer : completion.offers) {
       console.verbatim() << offer.word << "\t" << offer.description << "\n";
     }

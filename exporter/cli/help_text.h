@@ -5,6 +5,7 @@
 #include <CLI/App.hpp>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace warden::cli {
 
@@ -12,6 +13,9 @@ namespace warden::cli {
 // refuse a positional argument that has the name of a flag of the same command, so such an argument
 // is declared in capital letters.
 std::string PositionalName(const CLI::Option& positional);
+
+// Returns names such as "-w" and "--write-out". Further long names are accepted but never shown.
+std::vector<std::string> ListShownNames(const CLI::Option& option);
 
 class HelpText final : public CLI::FormatterBase {
  public:

@@ -47,11 +47,8 @@ bool IsFlag(const CLI::Option& option) {
 std::string Heading(const CLI::Option& option) {
   if (option.get_positional() && !option.nonpositional()) return Italic(PositionalName(option));
   std::string heading;
-  for (const std::string& name : option.get_snames()) {
-    heading += (heading.empty() ? "" : ", ") + Bold("-" + name);
-  }
-  for (const std::string& name : option.get_lnames()) {
-    heading += (heading.empty() ? "" : ", ") + Bold("--" + name);
+  for (const std::string& name : ListShownNames(option)) {
+    heading += (heading.empty() ? "" : ", ") + Bold(name);
   }
   return IsFlag(option) ? heading : heading + " " + Italic(option.get_type_name());
 }

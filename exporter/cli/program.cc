@@ -13,6 +13,7 @@
 #include "exporter/base/environment.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/command.h"
+#include "exporter/cli/examples.h"
 #include "exporter/cli/help_text.h"
 #include "exporter/cli/output/activity_line.h"
 #include "exporter/cli/output/command_printer.h"
@@ -39,8 +40,7 @@ constexpr std::array<Command, 72> kCommands = {{
      DeclarePrepareChart},
     {kSetUp, "serve", "Run the exporter and scheduled backups", DeclareServe},
     {kSetUp, "doctor", "Check the installation and explain any problems", DeclareDoctor},
-    {kSetUp, "check-config", "Validate a configuration file and the files it references",
-     DeclareCheckConfig},
+    {kSetUp, "check-config", "Validate or print the configuration", DeclareCheckConfig},
     {kSetUp, "rules", "Generate the Prometheus rules with your overrides", DeclareRules},
     {kMonitor, "status", "Show cluster and backup health", DeclareStatus},
     {kMonitor, "ping", "Check that the local daemon accepts connections", DeclarePing},
@@ -159,14 +159,14 @@ constexpr std::array<CommandGroup, 9> kGroups = {{
      "To clear the NOSPACE alarm, use `etcd-warden defragment`."},
 }};
 
-// etcdctl and etcdutl commands that this program does not have.
+// Commands of etcdctl, etcdutl and kubectl that this program does not have.
 struct OtherCommand {
   std::string_view name;
   const char* advice;
 };
 constexpr const char* kUseEtcdctl = "use etcdctl; etcd-warden is not a general-purpose etcd client";
 constexpr const char* kUseEtcdctlForUsers = "use etcdctl to manage users and roles";
-constexpr std::array<OtherCommand, 18> kOtherCommands = {{
+constexpr std::array<OtherCommand, 19> kOtherCommands = {{
     {"get", "use etcdctl for current values, and `etcd-warden keys show KEY` for earlier ones"},
     {"put", "use etcdctl; `etcd-warden keys restore` only writes values from backups"},
     {"del", kUseEtcdctl},
@@ -186,6 +186,7 @@ constexpr std::array<OtherCommand, 18> kOtherCommands = {{
     {"hashkv", "use `etcd-warden endpoint hashkv`, or `etcd-warden snapshot status` for a file"},
     {"make-mirror", "use etcdctl; `etcd-warden keys restore --into-another-cluster` copies once"},
     {"downgrade", "use etcdctl, and run `etcd-warden backup take` first"},
+    {"logs", "the service logs to the journal: `journalctl -u etcd-warden`"},
     {"migrate", "use etcdutl, and run `etcd-warden backup take` first"},
 }};
 
@@ -335,6 +336,11 @@ Status Program::Complaint(const std::string& words) const {
   }
   // CLI11 carries only text. Its own errors have one line; FormatError adds a second for a remedy.
   if (complaint.find('\n') != std::string::npos) return {Code::kInvalidArgument, complaint};
+  const std::string examples = ExamplesOf(*chosen);
+  if (!examples.empty() && complaint.ends_with(" is required")) {
+    return {Code::kInvalidArgument, complaint,
+            fmt::format("for example, `{}`", Trim(Split(examples, '\n').front()))};
+  }
   if (chosen == &root_)
     return {Code::kInvalidArgument, complaint, "`etcd-warden help --all` lists all commands"};
   return {Code::kInvalidArgument, complaint,
@@ -370,7 +376,7 @@ int RunProgram(Console& console, int argc, char** argv) {
       PrintHelp(console, help.str());
       return kSuccess;
     }
-    // The exit code stays that of a usage error, so that a script with an empty variable fails.
+    // This still exits as a usage error, so that a script with an empty variable fails.
     if (IsGroup(FindChosenCommand(program.app())) && program.app().remaining(true).empty() &&
         error.get_exit_code() == static_cast<int>(CLI::ExitCodes::RequiredError)) {
       console.err << program.app().help();

@@ -12,21 +12,43 @@
 namespace warden::cli {
 namespace {
 
-// A command that lacks the old flag and has the new one accepts both.
-struct OldFlag {
-  std::string_view old_name;
+// Old spellings, and those of restic, gh and kubectl. The help shows none of them. An alias applies
+// if the command has the flag, and no flag with the alias's name.
+struct FlagAlias {
+  std::string_view alias;
   const char* name;
+  // Limits an alias that could be misunderstood elsewhere: `recover --file` sounds like an input.
+  std::string_view only_in = {};
 };
-constexpr std::array<OldFlag, 6> kOldFlags = {{{"--plan", "--dry-run"},
-                                               {"--from", "--destination"},
-                                               {"--identity-file", "--identity"},
-                                               {"--for", "--hold"},
-                                               {"--command-timeout", "--timeout"},
-                                               {"--wait", "--timeout"}}};
+constexpr auto kFlagAliases = std::to_array<FlagAlias>({
+    {"--plan", "--dry-run"},
+    {"--from", "--destination"},
+    {"--identity-file", "--identity"},
+    {"--hold", "--pin"},
+    {"--for", "--pin"},
+    {"--hold", "--for", "pin"},
+    {"--command-timeout", "--timeout"},
+    {"--wait", "--timeout"},
+    {"--file", "--output", "export"},
+    {"--receipt", "--output", "restore"},
+    {"--report", "--output", "recover"},
+    {"--until", "--stop-after"},
+    {"--host", "--from-host"},
+    {"-c", "--config.file"},
+    {"--config", "--config.file"},
+    {"--format", "--write-out"},
+    {"-v", "--verbose"},
+    {"-y", "--yes"},
+});
+
+// Only exact synonyms. For other guesses, suggestions.cc names the command without running it.
+std::string_view ResolveVerb(std::string_view word) {
+  if (word == "ls") return "list";
+  return word == "create" ? "take" : word;
+}
 
 constexpr std::size_t kTimeWordsMax = 7;  // "Thu Dec 24 10:15:00 AM UTC 2026" without quotes
 
-// The name does not tell: the --until of `restore run` takes a step.
 bool IsTimeFlag(const CLI::App& app, const std::string& name) {
   const CLI::Option* option = app.get_option_no_throw(name);
   return option != nullptr && option->get_type_name().starts_with("TIME");
@@ -37,10 +59,35 @@ std::vector<const CLI::App*> CommandsBelow(const CLI::App& app) {
 }
 
 std::string CurrentName(const CLI::App& app, const std::string& name) {
-  const auto* const old = std::ranges::find(kOldFlags, name, &OldFlag::old_name);
-  const bool is_old = old != kOldFlags.end() && app.get_option_no_throw(name) == nullptr &&
-                      app.get_option_no_throw(old->name) != nullptr;
-  return is_old ? old->name : name;
+  if (app.get_option_no_throw(name) != nullptr) return name;
+  for (const FlagAlias& each : kFlagAliases) {
+    const bool applies = each.only_in.empty() || each.only_in == app.get_name();
+    if (each.alias == name && applies && app.get_option_no_throw(each.name) != nullptr)
+      return each.name;
+  }
+  return name;
+}
+
+// Rewrites `--json`, and kubectl's `-o json` or `--output json`, if one of them starts at `at`.
+void RespellFormat(const CLI::App& app, std::vector<std::string>& words, std::size_t at) {
+  if (app.get_option_no_throw("--write-out") == nullptr) return;
+  std::string& word = words[at];
+  if (word == "--json") word = "--write-out=json";
+  const bool is_long = word == "--output" || word.starts_with("--output=");
+  if (!is_long && !word.starts_with("-o")) return;
+  // In `restore plan` and `files extract`, the value has always been a path.
+  const CLI::Option* file = app.get_option_no_throw("--output");
+  if (file != nullptr && (file->get_required() || !file->get_snames().empty())) return;
+
+  std::string attached = word.substr(std::string_view(is_long ? "--output" : "-o").size());
+  if (!attached.empty() && !attached.starts_with('=')) attached.insert(0, "=");
+  const std::string next = at + 1 < words.size() ? words[at + 1] : "";
+  const std::string value = attached.empty() ? next : attached.substr(1);
+  if (std::ranges::count(Split("json yaml table text wide", ' '), value) > 0) {
+    word = "--write-out" + attached;
+  } else if (file != nullptr && word == "-o") {
+    word = "--output";
+  }
 }
 
 // Whether the command, or a command below it, has a flag of that name with a value.
@@ -67,10 +114,10 @@ const CLI::App& TakeCommand(const CLI::App& root, std::vector<std::string>& word
       continue;
     }
     const std::vector<const CLI::App*> below = CommandsBelow(*app);
-    const auto found = std::ranges::find(below, *word, &CLI::App::get_name);
+    const auto found = std::ranges::find(below, ResolveVerb(*word), &CLI::App::get_name);
     if (found == below.end()) break;
     app = *found;
-    command.push_back(*word);
+    command.push_back(app->get_name());
     word = words.erase(word);
   }
   return *app;
@@ -120,6 +167,8 @@ Result<CommandLine> Normalize(const CLI::App& root, std::vector<std::string> wor
   bool has_flags = CommandsBelow(app).empty();
   for (std::size_t i = 0; i < words.size(); ++i) {
     has_flags = has_flags && words[i] != "--";
+    if (has_flags) RespellFormat(app, words, i);
+    if (has_flags && words[i].size() == 2) words[i] = CurrentName(app, words[i]);
     if (!has_flags || !words[i].starts_with("--")) {
       line.words.push_back(words[i]);
       continue;

@@ -16,7 +16,7 @@ struct CommandLine {
   std::vector<std::string> notes;  // for the user: how a time was understood
 };
 
-// Moves the command before its flags, replaces old names of flags, and writes times in RFC 3339.
+// Moves the command before its flags, replaces aliases, and writes times in RFC 3339.
 // kInvalidArgument: a time cannot be understood.
 Result<CommandLine> Normalize(const CLI::App& root, std::vector<std::string> words, WallTime now,
                               const Result<config::TimeZone>& zone);

@@ -22,25 +22,28 @@ struct Synonym {
 constexpr auto kCommandSynonyms = std::to_array<Synonym>({
     {"backups|snapshots|list|ls|snapshot list|snapshot ls", "backup list"},
     {"backup restore|restore latest|rollback|repair", "recover"},
+    {"undo", "recover --undo"},
     {"backup test|test|restore test|restore-test", "drill"},
-    {"backup create|backup now|backup run|backup save|backup start|snapshot create", "backup take"},
+    {"backup now|backup new|backup run|backup save|backup start|snapshot create", "backup take"},
     {"backup info|backup describe|backup inspect", "backup show"},
     {"backup check", "backup verify"},
     {"backup forget|backup expire", "backup delete"},
     {"backup hold|backup keep", "backup pin"},
     {"backup upload|backup push|backup sync", "backup copy"},
     {"backup download|backup pull", "backup fetch"},
-    {"backup status|info|stats", "status"},
+    {"backup status|info|stats|leader|size", "status"},
+    {"backup diff", "snapshot diff"},
+    {"keys list|keys ls", "snapshot keys latest"},
     {"run|start|daemon|server", "serve"},
     {"install|setup", "init"},
-    {"config|validate", "check-config"},
+    {"validate", "check-config"},
+    {"config|show-config|print-config", "check-config --print"},
     {"compact", "defragment"},
 });
 
 // These apply in every group that has the command.
 constexpr auto kVerbSynonyms = std::to_array<Synonym>({
-    {"ls", "list"},
-    {"ls|list", "history"},
+    {"log", "history"},
     {"rm|remove|del", "delete"},
     {"rm|delete|del", "remove"},
     {"get|cat", "show"},
@@ -50,13 +53,19 @@ constexpr auto kVerbSynonyms = std::to_array<Synonym>({
 
 // The first word of `meant` is a flag that the command must have.
 constexpr auto kFlagSynonyms = std::to_array<Synonym>({
-    {"-o|--output|--format|--json", "-w json"},
-    {"-o|--out|--file", "--output FILE"},
-    {"-v|--debug", "--verbose"},
-    {"-y", "--yes"},
-    {"-c|--config|--config-file", "--config.file FILE"},
-    {"--preview", "--dry-run"},
-    {"--pin", "--hold DURATION"},
+    {"-o|--output", "-w json"},
+    {"--file|--backup|--snapshot|--id", "--from FILE|BACKUP-ID"},
+    {"--out|--file", "--output FILE"},
+    {"--debug", "--verbose"},
+    {"-v|-V", "--version"},
+    {"--config-file", "--config.file FILE"},
+    {"--preview|-n", "--dry-run"},
+    {"--show|--dump", "--print"},
+    {"--keep|--ttl", "--pin DURATION"},
+    {"--keep|--ttl|--until|--duration", "--for DURATION"},
+    {"--note|--message|-m|--comment|--description|--tag|--label|--name", "--reason TEXT"},
+    {"--time|--at|--before|--target-time", "--at-time TIME"},
+    {"--revision|--rev", "--at-revision REVISION"},
     {"--repo|--repository|--remote", "--destination"},
 });
 
@@ -106,7 +115,7 @@ std::string SuggestForFlag(const CLI::App& app, const std::string& flag) {
   std::vector<std::string_view> names;
   for (const CLI::Option* option : app.get_options()) {
     if (option->get_group().empty()) continue;
-    names.insert(names.end(), option->get_lnames().begin(), option->get_lnames().end());
+    if (!option->get_lnames().empty()) names.emplace_back(option->get_lnames().front());
   }
   const std::string_view nearest = config::NearestWord(std::string_view(flag).substr(2), names);
   return nearest.empty() ? "" : fmt::format("did you mean --{}?", nearest);

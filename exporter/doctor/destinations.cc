@@ -108,7 +108,7 @@ Finding DescribeRoundTrip(offsite::RoundTrip reached, const config::DestinationC
   // Later on, the private key is supposed to be off this host.
   if (has_key_file) {
     check.severity = Severity::kNotChecked;
-    check.advice = fmt::format("{} and --identity", advice);
+    check.advice = fmt::format("{} and the age private key", advice);
   }
   return check;
 }

@@ -35,7 +35,7 @@ Result<std::vector<std::string>> MatchRecipients(const SavedKey& key,
   if (key.kit.identity_file.empty()) {
     return Status(Code::kFailedPrecondition,
                   fmt::format("it has no age private key, which {} need", what),
-                  "copy the whole file again, or add --identity if you keep that key separately");
+                  "copy the whole file again, or add a second --key-file with that key");
   }
   for (const std::string& each : recipients) {
     WARDEN_ASSIGN_OR_RETURN(

@@ -69,7 +69,7 @@ Result<ChosenBackup> ChooseFromCatalog(const DrillRequest& request, const Env& e
   if (CanOpen(chosen.backup, request.drill)) return chosen;
   return Status(Code::kInvalidArgument,
                 "backup " + found->id + " is stored only off-site, and the copy is encrypted",
-                "add --identity FILE with recovery.key or another private key for it");
+                "add --key-file with recovery.key or another private key for it");
 }
 
 }  // namespace

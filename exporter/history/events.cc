@@ -259,7 +259,7 @@ Status CheckNames(ChangeLog& log, kubernetes::NameCheck check) {
   WARDEN_RETURN_IF_ERROR(search(log.parts()));
   if (check.is_done()) return {};
   return {Code::kNotFound, "the history does not have " + check.Missing() + check.Suggestion(),
-          "correct the name, or specify its namespace with -n or -A"};
+          "correct the name, use --prefix for all keys below it, or set the namespace with -n"};
 }
 
 }  // namespace warden::history

@@ -113,7 +113,7 @@ Status CheckNames(const State& state, kubernetes::NameCheck check, const std::st
   WARDEN_RETURN_IF_ERROR(state.point.snapshot->keys().ForEach(see, stop));
   if (check.is_done()) return {};
   return {Code::kNotFound, state.Name() + " does not have " + check.Missing() + check.Suggestion(),
-          "correct the name, or specify its namespace with -n or -A"};
+          "correct the name, use --prefix for all keys below it, or set the namespace with -n"};
 }
 
 Status ForEachKey(const State& state, const std::function<bool(const mvcc::Record&)>& visit,

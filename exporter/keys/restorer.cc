@@ -91,7 +91,7 @@ Result<ReceiptWriter> CreateReceipt(Files& files, const Files::Path& path,
                                     const ReceiptHead& head) {
   Result<ReceiptWriter> receipt = ReceiptWriter::Create(files, path, head);
   if (receipt.status().code() != Code::kAlreadyExists) return receipt;
-  return Status(Code::kAlreadyExists, "--receipt: " + path.string() + " exists",
+  return Status(Code::kAlreadyExists, "--output: " + path.string() + " exists",
                 "choose a new file and keep the old one: `keys undo` needs the file from each run");
 }
 
@@ -332,7 +332,7 @@ Status KeyRestorer::WriteKeys() {
     return restored
         .WithContext("the restore stopped after " + Count(report_.restored.written, "key"))
         .AndRemedy(fmt::format("run the same command again{} to continue",
-                               is_named ? " with another file for --receipt" : ""));
+                               is_named ? " with another file for --output" : ""));
   }
   WARDEN_RETURN_IF_ERROR(ended);
   if (!report_.restored.has_failed()) return {};

@@ -360,7 +360,7 @@ Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string
   if (copy.stored->encryption != "none" && options.identity_file.empty()) {
     return Status(Code::kInvalidArgument,
                   fmt::format("the copy of backup {} at {} is encrypted", id, destination.name),
-                  "add --identity recovery.key, or another identity file that decrypts it");
+                  "add --key-file with recovery.key or another private key for it");
   }
   WARDEN_ASSIGN_OR_RETURN(const bool is_repair, HasSnapshot(source, copy, context.env.files));
   // Uploads clear the destination's own spool, so a download has a private directory.

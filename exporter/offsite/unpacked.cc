@@ -229,7 +229,7 @@ Result<UnpackedFile> UnpackedFile::Open(Files& files, const Files::Path& name,
   const bool is_encrypted = packing == Packing::kAge;
   if (is_encrypted && options.identity_file.empty()) {
     return Status(Code::kInvalidArgument, name.string() + ": the file is encrypted with age",
-                  "add --identity FILE with the private key of one of its recipients");
+                  "add --key-file FILE with the private key of one of its recipients");
   }
   const std::string context = "unpack " + name.string();
   Result<ScratchFile> scratch = ScratchFile::Create(options.scratch);

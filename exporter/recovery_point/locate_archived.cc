@@ -231,7 +231,7 @@ Status RelateToArchive(const Request& request, const Env& env, Location& found) 
     found.remarks.push_back(
         ArchiveRisk("the archive has newer data, up to revision " + std::to_string(end.revision) +
                     " at " + FormatTime(end.time) + "; to restore it, use \"latest\"" +
-                    (found.is_backup ? "" : " and --config.file") +
+                    (found.is_backup ? "" : " instead of the file") +
                     (is_abandoned ? " with --at-time " + FormatTime(end.time) : "")));
   }
   return {};

@@ -141,7 +141,7 @@ Status LocateBackup(const Request& request, const Env& env, Location& found) {
   if (std::ranges::any_of(request.cluster->backup->destinations,
                           &config::DestinationConfig::encrypts)) {
     const Files::Path& identity = request.fetch.identity_file;
-    found.fetch_flags = {"--identity", identity.empty() ? "recovery.key" : identity.string()};
+    found.fetch_flags = {"--key-file", identity.empty() ? "recovery.key" : identity.string()};
   }
   WARDEN_RETURN_IF_ERROR(SearchCatalog(request, LocateState, env, found));
   if (found.name.empty()) found.name = found.manifest->id;

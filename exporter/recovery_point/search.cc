@@ -193,7 +193,7 @@ bool SearchOffsiteArchives(const Request& request, const Env& env,
     Request narrowed = request;
     narrowed.destination = each.name;
     Status searched = each.encrypts() && request.fetch.identity_file.empty()
-                          ? Status(Code::kInvalidArgument, "it is encrypted", "add --identity FILE")
+                          ? Status(Code::kInvalidArgument, "it is encrypted", "add --key-file FILE")
                           : CheckResponds(*request.cluster, each, env);
     if (searched.ok()) searched = read(narrowed);
     if (searched.ok() || env.stop.stop_requested()) return searched.ok();

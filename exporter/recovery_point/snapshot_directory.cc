@@ -70,7 +70,7 @@ std::string WhyNot(Files& files, const Files::Path& path, const DirectoryEntry& 
   if (snapshot::BeginsAsDatabase(looked->head)) return "";
   const snapshot::Packing packing = snapshot::PackingOf(looked->head);
   if (packing == snapshot::Packing::kAge && !can_decrypt) {
-    return "encrypted with age; add --identity FILE to open them";
+    return "encrypted with age; add --key-file FILE to open them";
   }
   if (packing != snapshot::Packing::kNone) return "";
   if (looked->explained.kind == Kind::kArchive) return looked->explained.text;

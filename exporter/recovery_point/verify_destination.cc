@@ -148,7 +148,7 @@ std::optional<VerifiedCopies> VerifyCopies(const config::ClusterConfig& cluster,
     if (!checked.ok()) verified.findings.push_back("the key is not checked: " + checked.message());
   } else if (options.reads_all && HasEncryptedCopies(store)) {
     env.progress.Note("the copies at " + destination.name +
-                      " are encrypted, and no private key was checked; add --identity");
+                      " are encrypted, and no private key was checked; add --key-file");
   }
   const std::string rebuild =
       env.progress.printer()({"backup rebuild", {"--destination", destination.name}});

@@ -154,7 +154,7 @@ std::string FormatKeyFile(const InitOptions& options, KeyFile keys, const Backup
                       " in the rclone configuration.");
   }
   if (keys.age_identity.empty() && !choices.age_recipients.empty())
-    remarks.emplace_back("Add --identity with your age private key, or add that key below.");
+    remarks.emplace_back("Add a second --key-file with your age private key, or add it below.");
   remarks.emplace_back("`etcd-warden help lost-backup-host` describes the remaining steps.");
   return keys.Format(options.cluster.name,
                      variables + "etcd-warden recover --destination " + ShellWord(choices.remote),

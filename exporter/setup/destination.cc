@@ -63,9 +63,7 @@ Status CheckKey(const PlaceFacts& facts, const DestinationOptions& options,
                 const std::string& remote) {
   const std::string without_key =
       facts.settings.is_encrypted
-          ? "The copies are also encrypted. With only the age private key, add --unproven "
-            "--identity FILE; without it, --unproven still lists the backups, but cannot decrypt "
-            "them"
+          ? "If you have only the age private key, pass that as --key-file and add --unproven"
           : "If the key is lost, --unproven reads the copies without verifying their signatures";
   if (facts.proof == ManifestProof::kForged) {
     return {Code::kUnauthenticated,

@@ -132,7 +132,7 @@ class ControlPlaneFiles(ServiceTest):
 
     def extract(self, *flags: str, code: int = 0, output: str = "") -> Path:
         root = Path(output or f"/run/out-{secrets.token_hex(4)}")
-        keys = (f"--key-file={SIGNING_KEY}", f"--identity={self.age.identity}")
+        keys = (f"--key-file={SIGNING_KEY}", f"--key-file={self.age.identity}")
         places = (f"--destination={BUCKET}", f"--output={root}")
         self.call(INSTALLED, "files", "extract", *keys, *places, *flags, codes=(code,))
         return root

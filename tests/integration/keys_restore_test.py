@@ -159,7 +159,7 @@ class KeysRestore(KeysTest):
                 written = self.names(f"{number.name}/")
                 self.assertIn(len(written), range(1, 100))
                 if number is signal.SIGINT:
-                    self.assertIn("--receipt", errors)
+                    self.assertIn("--output", errors)
                     # Another client writes a key of the backup that the restore did not try.
                     last = f"{number.name}/{99:06}"
                     self.assertNotIn(last, written)
@@ -194,7 +194,7 @@ class KeysRestore(KeysTest):
         done = self.command.run(*restore, "--into-another-cluster", *other.client_flags())
         self.assertEqual(0, done.returncode, done.stderr)
         again = self.command.run(*restore, *self.cluster.client_flags())
-        self.assertIn(f"--receipt: {receipt}", again.stderr)
+        self.assertIn(f"--output: {receipt}", again.stderr)
         undone = self.command.run("keys", "undo", receipt, *self.cluster.client_flags())
         self.assertEqual(1, undone.returncode)
         [status] = other.status().values()

@@ -3,6 +3,7 @@
 
 import json
 import re
+import socket
 import subprocess
 import time
 import unittest
@@ -210,6 +211,38 @@ class OverHttp(RequestedTest):
 
 
 class OnTheCommandLine(RequestedTest):
+    def complete(self, *words: str) -> list[str]:
+        lines = self.command.run("complete-words", "--", *words).stdout.splitlines()
+        return [line.partition("\t")[0] for line in lines if not line.startswith(":")]
+
+    def test_the_reason_stays_with_the_backup(self) -> None:
+        self.take("--reason=without a daemon")
+        self.serve(self.config)
+        self.take("--reason=with a daemon", "--pin=1d")
+        notes = [manifest["notes"][0] for manifest in self.listed()]
+        self.assertEqual(["with a daemon", "without a daemon"], notes)
+        self.assertIn("with a daemon", self.backup("list", "-w=summary").stdout)
+
+    def test_completion_offers_what_exists_and_does_not_hang(self) -> None:
+        [backup] = self.take()["backup_ids"]
+        config = f"--config.file={self.config}"
+        self.assertEqual(["latest", backup[-8:]], self.complete("backup", "show", config, ""))
+        self.assertEqual([backup], self.complete("backup", "delete", config, backup[:12]))
+        self.assertIn("EtcdQuotaHigh", self.complete("help", "EtcdQu"))
+        self.assertEqual(["watched"], self.complete("status", config, "--cluster", "w"))
+        members = self.complete("move-leader", config, "--cluster", "watched", "")
+        self.assertEqual([self.cluster.members[0].name], members)
+
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            endpoints = f"--endpoints=127.0.0.1:{silent.getsockname()[1]}"
+            self.assertEqual([], self.complete("move-leader", endpoints, ""))
+
+    def test_the_printed_configuration_is_valid(self) -> None:
+        copy = self.config.with_name("printed.yaml")
+        copy.write_text(self.command.output("check-config", self.config, "--print"))
+        self.assertIn("clusters:", copy.read_text())
+        self.command.output("check-config", copy)
+
     def test_a_backup_is_taken_with_and_without_a_daemon(self) -> None:
         here = self.take("--class=before", "--hold=1d")
         warden = self.serve(self.config)

@@ -67,7 +67,7 @@ WALK = """
 1 keys export {key} --at-revision {revision}
 0 keys diff --since-revision {revision}
 0 keys top
-0 keys restore --from {backup} {key} --ignore format --apply --receipt receipt
+0 keys restore --from {backup} {key} --ignore format --apply --output receipt
 0 keys undo receipt
 012 recover --dry-run --ssh-config ssh
 0 restore plan {backup} --output plan.json
@@ -213,7 +213,7 @@ class Screens(ArchiveTest):
         self.etcd.members[1].kill()
         for line in IN_AN_INCIDENT:
             self.look_at(line.format(**words))
-        self.assertIn("\x1b[31mFAULTY", self.type("status")[1])
+        self.assertIn("\x1b[31mUNHEALTHY", self.type("status")[1])
         self.assertNotIn("\x1b", self.type("status", NO_COLOR="1")[1])
 
 

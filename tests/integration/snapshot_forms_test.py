@@ -60,7 +60,7 @@ class FormsTest(LabTest):
 
     def make_packed(self) -> dict[str, list[str]]:
         """The snapshot in every form that is opened, by its name, with the flags that it takes."""
-        identity = [f"--identity={self.key.identity}"]
+        identity = [f"--key-file={self.key.identity}"]
         recipient, snapshot = self.key.recipient, self.snapshot
         self.make(f"gzip -c {snapshot} >backup.gz; zstd -qc {snapshot} >backup")
         self.make(f"age -r {recipient} {snapshot} >backup.age")
@@ -299,7 +299,7 @@ class LostCatalogue(FormsTest):
         for name in ("latest", backup["id"]):
             done = self.command.run("restore", "plan", name, new)
             self.assertEqual(1, done.returncode, done.stdout)
-            for words in ("destination far has", backup["id"], "--destination", "--identity FILE"):
+            for words in ("destination far has", backup["id"], "--destination", "--key-file FILE"):
                 self.assertIn(words, done.stderr)
             self.assertIn(" gone: ", done.stderr)
         plan = self.directory / "plan.json"

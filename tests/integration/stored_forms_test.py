@@ -211,8 +211,8 @@ class StoredForms(ServiceTest):
         old = self.old["id"]
         self.assertIsNone(self.shown()["file"])
         self.check_stock_tools(self.directory / "far" / self.shown()["copies"][0]["file"])
-        self.assertIn("--identity", self.cli("snapshot get", old, KEY, code=1))
-        self.assertIn("--identity", self.cli("drill", old, code=1))
+        self.assertIn("--key-file", self.cli("snapshot get", old, KEY, code=1))
+        self.assertIn("--key-file", self.cli("drill", old, code=1))
         self.check_readers(self.identity)
         self.check_daemon()
 

@@ -176,7 +176,7 @@ class WhatDestinationsSay(CopiesTest):
         self.take(config)
         self.succeed("copy", config)
 
-        self.assertIn("--identity", self.backup("verify", config, "--destination=far").stderr)
+        self.assertIn("--key-file", self.backup("verify", config, "--destination=far").stderr)
         cases = [(right, secret, GOOD), (wrong, secret, FAILED), (right, other, FAILED)]
         for age, manifest_key, code in cases:
             key_file.write_text(f"# manifest key: {manifest_key}\n{age.secret}\n")

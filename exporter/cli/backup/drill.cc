@@ -81,15 +81,22 @@ Result<drill::DrillRequest> MakeRequest(const DrillFlags& flags, const BackupTar
                               .backup_id = flags.id,
                               .destination = flags.from};
   WARDEN_RETURN_IF_ERROR(recovery_point::CheckNamesBackup(flags.id));
+  if (!flags.identity.file().empty()) request.drill.age_identity_file = flags.identity.file();
   if (!flags.from.empty()) {
     WARDEN_ASSIGN_OR_RETURN(
         const config::DestinationConfig* destination,
         recovery_point::ChooseDestination(*target.cluster, flags.from, "--destination"));
     request.destination = destination->name;
+    // A forgotten flag must not be recorded as a failed drill, which raises an alert. An older
+    // copy may predate the encryption.
+    if (flags.id == recovery_point::kLatest && destination->encrypts() &&
+        request.drill.age_identity_file.empty()) {
+      return Status(Code::kInvalidArgument, "the copies at " + destination->name + " are encrypted",
+                    "add --key-file with recovery.key or another private key for them");
+    }
   }
   if (!flags.etcd.empty()) request.drill.etcd.assign(flags.etcd.begin(), flags.etcd.end());
   if (!flags.scratch.empty()) request.drill.scratch = flags.scratch;
-  if (!flags.identity.file().empty()) request.drill.age_identity_file = flags.identity.file();
   if (!flags.probe.empty()) request.drill.probe = {flags.probe};
   if (!flags.timeout.empty()) {
     WARDEN_ASSIGN_OR_RETURN(const Milliseconds timeout, ParseDuration(flags.timeout));

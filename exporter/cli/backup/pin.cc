@@ -114,11 +114,10 @@ int RunBackupPin(Console& console, const BackupPinFlags& flags) {
   if (!flags.duration.empty()) {
     const Result<Milliseconds> duration = ParseDuration(flags.duration);
     if (!duration.ok()) {
-      return Fail(console, kUsage, duration.error().WithContext("--hold"));
+      return Fail(console, kUsage, duration.error().WithContext("--for"));
     }
     if (*duration == Milliseconds(0)) {
-      return Fail(console, kUsage,
-                  Status(Code::kInvalidArgument, "--hold: must be greater than 0"));
+      return Fail(console, kUsage, Status(Code::kInvalidArgument, "--for: must be greater than 0"));
     }
     hold.until = hold.since + *duration;
   }
@@ -137,7 +136,7 @@ void DeclareCommon(CLI::App& app, BackupPinFlags& flags) {
 Run DeclareBackupPin(CLI::App& app) {
   auto flags = std::make_shared<BackupPinFlags>();
   DeclareCommon(app, *flags);
-  app.add_option("--hold", flags->duration,
+  app.add_option("--for", flags->duration,
                  "How long to keep the backup, such as 30d; default: until it is unpinned")
       ->type_name("DURATION");
   app.add_option("--reason", flags->reason,

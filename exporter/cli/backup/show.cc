@@ -25,7 +25,7 @@ struct BackupShowFlags {
 };
 
 std::string DescribeHold(const backup::Hold& hold) {
-  std::string text = "by " + hold.by;
+  std::string text = hold.by == "manual" ? "manually" : "by " + hold.by;
   text += hold.until ? " until " + FormatTime(*hold.until) : ", until it is unpinned";
   return hold.reason.empty() ? text : text + " (" + hold.reason + ")";
 }
@@ -56,7 +56,7 @@ std::vector<Row> Facts(const backup::Manifest& backup, const Json& copies) {
     rows.push_back({"stored", "only off-site; commands download it when they need it"});
   }
   if (!backup.quarantined.empty()) rows.push_back({"quarantined", backup.quarantined});
-  for (const backup::Hold& hold : backup.holds) rows.push_back({"held", DescribeHold(hold)});
+  for (const backup::Hold& hold : backup.holds) rows.push_back({"pinned", DescribeHold(hold)});
   for (const std::string& note : backup.notes) rows.push_back({"note", note});
   for (const Json& copy : copies) {
     rows.push_back(
@@ -67,7 +67,7 @@ std::vector<Row> Facts(const backup::Manifest& backup, const Json& copies) {
 
 void PrintBackupScreen(Console& console, const backup::Manifest& backup, const Json& copies) {
   console.out << "Backup " << ShortId(backup.id) << " was taken "
-              << Relative(backup.created, MachineClock().Now()) << " (" << backup.trigger.Describe()
+              << Relative(backup.created, MachineClock().Now()) << " (" << DescribeOrigin(backup)
               << "): "
               << (backup.quarantined.empty()
                       ? DescribeChecks(backup.verification_level, backup.attestation)

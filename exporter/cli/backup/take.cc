@@ -27,20 +27,22 @@ struct BackupTakeFlags {
   FormatFlag format;
   std::string backup_class{config::kManualClass};
   std::string hold = "0";
+  std::string reason;
   std::string timeout = "1h";
   bool all_members = false;
 };
 
 Result<backup::JobRequest> MakeRequest(const BackupTakeFlags& flags) {
-  WARDEN_ASSIGN_OR_RETURN(const Milliseconds hold, ParseDuration(flags.hold));
+  WARDEN_ASSIGN_OR_RETURN(const Milliseconds hold, ParseDuration(flags.hold).WithContext("--pin"));
   backup::Order order{.action = flags.all_members ? config::RuleAction::kSnapshotAllMembers
                                                   : config::RuleAction::kSnapshot,
                       .backup_class = flags.backup_class,
-                      .hold = std::chrono::ceil<Seconds>(hold)};
+                      .hold = std::chrono::ceil<Seconds>(hold),
+                      .reason = ToSingleLine(flags.reason, 256)};
   // Cron runs this command too, so only the flags of an incident unlock etcd's reserve.
   order.may_cross_floor = hold > Milliseconds(0) || flags.all_members;
   if (order.hold > config::kHoldMax)
-    return Status(Code::kInvalidArgument, "--hold: must be 10y or less");
+    return Status(Code::kInvalidArgument, "--pin: must be 10y or less");
   if (order.backup_class.empty() || !HasOnly(order.backup_class, "_.:-")) {
     return Status(Code::kInvalidArgument, "--class: use letters, digits, _ . : and -");
   }
@@ -135,10 +137,10 @@ int RunBackupTake(Console& console, const BackupTakeFlags& flags) {
   }
   for (const std::string& note : job->notes) Note(console, Visible(note));
   if (job->state == backup::JobState::kSucceeded) return kSuccess;
-  if (job->database_bytes && !job->order.may_cross_floor) {
-    Note(console, "in an emergency, add --hold 1d: a pinned backup may use the reserved space");
-  }
-  return Fail(console, kFailed, job->failure());
+  Status failure = job->failure();
+  if (job->database_bytes && !job->order.may_cross_floor)
+    failure = failure.AndRemedy("in an emergency, add --pin 1d to use the reserved space");
+  return Fail(console, kFailed, failure);
 }
 
 }  // namespace
@@ -146,9 +148,13 @@ int RunBackupTake(Console& console, const BackupTakeFlags& flags) {
 Run DeclareBackupTake(CLI::App& app) {
   auto flags = std::make_shared<BackupTakeFlags>();
   flags->target.Declare(app);
+  app.add_option("--reason", flags->reason,
+                 "Note to store with the backup; `backup list` shows it");
+  app.add_option("--pin", flags->hold, "Protect the backup from retention this long, such as 30d")
+      ->type_name("DURATION");
   app.add_option("--class", flags->backup_class, "Backup class, which selects the retention rule")
+      ->type_name("NAME")
       ->capture_default_str();
-  app.add_option("--hold", flags->hold, "Pin the backup for this long, such as 30d");
   app.add_flag("--all-members", flags->all_members, "Take one backup from every member");
   app.add_option("--timeout", flags->timeout, "Timeout for the backup")
       ->type_name("DURATION")

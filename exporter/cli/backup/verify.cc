@@ -39,7 +39,7 @@ bool AddArchive(const std::vector<recovery_point::VerifiedArchive>& places, std:
     std::vector<std::string> findings = place.findings;
     if (place.unchecked > 0) {
       findings.push_back(Count(place.unchecked, "segment") +
-                         " not checked, for lack of a record, a signature or --identity");
+                         " not checked, for lack of a record, a signature or --key-file");
     }
     const std::string finding = ToSingleLine(Join(findings, "; "), 2048);
     rows.push_back({id, Count(place.checked, "segment"), finding.empty() ? "ok" : finding});

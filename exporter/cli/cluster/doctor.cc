@@ -379,12 +379,12 @@ Run DeclareDoctor(CLI::App& app) {
       ->default_str(doctor::kDefaultListenAddress);
   app.add_option("--web.config.file", flags->web_config_file, "The daemon's web configuration file")
       ->type_name("FILE");
-  app.add_option("--key-file", flags->key_file,
-                 "Test this recovery.key against the keys in use and the destination")
-      ->each(PreloadKeyFile)
-      ->check([](const std::string& file) { return file.empty() ? "the file name is empty" : ""; })
-      ->type_name("FILE");
   flags->identity.Declare(app);
+  app.get_option("--key-file")
+      ->description(
+          "Test this recovery.key against the keys in use and the destination; repeat it if you "
+          "keep the age private key separately")
+      ->check([](const std::string& file) { return file.empty() ? "the file name is empty" : ""; });
   app.get_option("--identity")->needs("--key-file");
   app.add_option("--bundle", flags->bundle,
                  "Also write a support bundle (.tar.gz) without secrets, values or key names")
@@ -401,7 +401,12 @@ Run DeclareDoctor(CLI::App& app) {
       "the backup directory and each destination. For a quick health check, use `status`.\n"
       "\n"
       "Exit codes: 0 if there are no problems, 1 for errors, 3 for warnings only.");
-  return [flags](Console& console) { return RunDoctor(console, *flags); };
+  return [flags, &app](Console& console) {
+    // A private key alone is no recovery key, which the test then reports.
+    const KeyFiles keys = ClassifyKeyFiles(app);
+    flags->key_file = keys.signing.empty() ? keys.identity : keys.signing;
+    return RunDoctor(console, *flags);
+  };
 }
 
 }  // namespace warden::cli

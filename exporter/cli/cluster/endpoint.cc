@@ -175,7 +175,7 @@ int RunEndpointHashKv(Console& console, const EndpointCommandFlags& flags, const
         etcd::SaysCompacted(*hash.error)) {
       hash = (*cluster)->HashKv(each.endpoint, 0, AfterTimeout(target, clock));
       if (each.status.value->revision != revision)
-        Note(console, "the hash of " + each.endpoint.url + " is that of a later revision");
+        Note(console, "the hash of " + each.endpoint.url + " is for a later revision");
     }
     if (hash.value) {
       AddHash(each.endpoint.url, *hash.value, each.status.value ? each.status.value->raft_term : 0,

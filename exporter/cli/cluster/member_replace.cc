@@ -109,7 +109,7 @@ Run DeclareMemberReplace(CLI::App& app) {
   auto flags = std::make_shared<ReplaceFlags>();
   app.add_option("name", flags->name, "Name or ID of the old member")
       ->required()
-      ->type_name("NAME");
+      ->type_name("NAME|ID");
   flags->connection.DeclareWorkload(app, true);
   flags->connection.Declare(app, "5s", {.limits_requests = true});
   app.add_flag("--dry-run", flags->plan, "Only print the diagnosis, checks and steps");

@@ -33,11 +33,12 @@ void ConnectionFlags::Declare(CLI::App& app, const std::string& default_timeout,
       ->capture_default_str();
   app.add_option("--dial-timeout", dial_timeout_, "Ignored; accepted for etcdctl compatibility")
       ->envname("ETCDCTL_DIAL_TIMEOUT")
+      ->type_name("DURATION")
       ->capture_default_str();
   DeclareConfigFile(app, config_file_);
   if (style.has_all_members) {
     app.add_flag("--cluster", cluster_,
-                 "Use all cluster members; --cluster NAME also selects a configured cluster");
+                 "Use all members of the cluster, as in etcdctl; a NAME can follow");
   } else {
     app.add_option("--cluster", cluster_, "Cluster name; required if several are configured")
         ->type_name("NAME");

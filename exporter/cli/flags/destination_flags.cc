@@ -6,12 +6,12 @@
 
 #include "exporter/backup/manifest.h"
 #include "exporter/base/key_source.h"
+#include "exporter/base/key_text.h"
 #include "exporter/base/scratch_file.h"
 #include "exporter/base/text.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/offsite/url.h"
 #include "exporter/setup/destination.h"
-#include "exporter/setup/key_file.h"
 #include "exporter/setup/target.h"
 
 namespace warden::cli {
@@ -34,20 +34,42 @@ bool HasDestination(const std::string& config_file, const std::string& name) {
          });
 }
 
+bool HasOnlyPrivateKey(std::string_view bytes, const KeyText& keys) {
+  if (keys.has_labels) return false;
+  // The other identities that age accepts. Their lines would pass for handwritten signing keys.
+  for (const char* mark : {"PRIVATE KEY-----", "AGE-PLUGIN-", "age-encryption.org/", "BEGIN AGE"}) {
+    if (bytes.find(mark) != std::string_view::npos) return true;
+  }
+  return keys.manifest_keys.empty() && !keys.age_identities.empty();
+}
+
 }  // namespace
 
 void DeclareKeyFile(CLI::App& app) {
+  if (app.get_option_no_throw(kKeyFileFlag) != nullptr) return;
   app.add_option(kKeyFileFlag,
-                 "recovery.key or manifest.key from `init`, if --destination is a path or URL")
+                 "recovery.key from `init`, to decrypt and authenticate backups. Also takes "
+                 "manifest.key or an age private key; repeat it to give both")
       ->each(PreloadKeyFile)
+      ->take_all()
       ->type_name("FILE");
 }
 
-std::string FindIdentityInKeyFile(const CLI::App& app) {
-  std::string file = FlagValue(app, kKeyFileFlag);
-  if (file.empty()) return file;
-  const Result<setup::KeyFile> keys = setup::KeyFile::Read(file);
-  return keys.ok() && !keys->age_identity.empty() ? file : "";
+KeyFiles ClassifyKeyFiles(const CLI::App& app) {
+  KeyFiles files;
+  const CLI::Option* option = app.get_option_no_throw(kKeyFileFlag);
+  if (option == nullptr) return files;
+  for (const std::string& file : option->results()) {
+    const auto bytes = ReadKeyBytes(file).IgnoreError("whoever needs the key reports the error");
+    const KeyText keys = ParseKeyText(bytes.value_or(""));
+    if (bytes && HasOnlyPrivateKey(*bytes, keys)) {
+      files.identity = file;
+      continue;
+    }
+    files.signing = file;
+    if (files.identity.empty() && (!bytes || !keys.age_identities.empty())) files.identity = file;
+  }
+  return files;
 }
 
 DestinationFlags::~DestinationFlags() {
@@ -75,14 +97,14 @@ bool DestinationFlags::given() const {
 }
 
 std::vector<std::string> DestinationFlags::Arguments() const {
-  const std::string key_file = ValueOf(kKeyFileFlag);
+  const std::string key_file = ClassifyKeyFiles(app_).signing;
   if (key_file.empty()) return {"--destination", ValueOf("--destination")};
   return {"--destination", ValueOf("--destination"), kKeyFileFlag, key_file};
 }
 
 Result<config::ValidConfig> DestinationFlags::Load(Console& console) {
   if (config_) return *config_;
-  const std::string key_file = ValueOf(kKeyFileFlag);
+  const std::string key_file = ClassifyKeyFiles(app_).signing;
   WARDEN_ASSIGN_OR_RETURN(scratch_, TemporaryDirectory::Create(files_, ScratchDirectory()));
   if (keeps_snapshots_) {
     kept_ = ScratchDirectory() /

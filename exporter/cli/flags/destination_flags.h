@@ -13,14 +13,19 @@
 
 namespace warden::cli {
 
-inline constexpr const char* kDestinationType = "NAME|PLACE";
+inline constexpr const char* kDestinationType = "NAME|URL";
 inline constexpr const char* kDestinationHelp =
     ": a configured name, a directory, an rclone remote or a bucket URL";
 
-// A command with this flag accepts a place as its --destination.
+// Declares --key-file unless the command has it. With it, --destination also accepts a place.
 void DeclareKeyFile(CLI::App& app);
-// The value of --key-file if this file has a private key of age, or else an empty text.
-std::string FindIdentityInKeyFile(const CLI::App& app);
+
+// The values of --key-file by purpose. recovery.key serves both. Empty if no file has such a key.
+struct KeyFiles {
+  std::string signing;   // authenticates the backups at a place
+  std::string identity;  // decrypts them
+};
+KeyFiles ClassifyKeyFiles(const CLI::App& app);
 
 // Reads the flags of a command that others have declared. The backup directory of a place is
 // temporary, and lives as long as this object.

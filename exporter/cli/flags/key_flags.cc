@@ -133,8 +133,8 @@ std::vector<std::string> PastFlags::Arguments() const {
   std::vector<std::string> words;
   if (from_ != "latest") words = {"--from", from_};
   if (!destination_.empty()) words.insert(words.end(), {"--destination", destination_});
-  if (key_file_->count() > 0)
-    words.insert(words.end(), {"--key-file", key_file_->as<std::string>()});
+  for (const std::string& file : key_file_->results())
+    words.insert(words.end(), {"--key-file", file});
   if (unproven_) words.emplace_back("--unproven");
   return words;
 }

@@ -79,7 +79,7 @@ struct PastSource {
   recovery_point::Request request;
 };
 
-// The flags --from, --destination, --unproven and --identity.
+// The flags --from, --destination, --unproven and --key-file.
 class PastFlags {
  public:
   void Declare(CLI::App& app);

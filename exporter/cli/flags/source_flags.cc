@@ -22,14 +22,14 @@ std::string CheckIsRevision(const std::string& text) {
 }  // namespace
 
 std::string IdentityFlag::file() const {
-  return file_.empty() && app_ != nullptr ? FindIdentityInKeyFile(*app_) : file_;
+  return file_.empty() && app_ != nullptr ? ClassifyKeyFiles(*app_).identity : file_;
 }
 
 void IdentityFlag::Declare(CLI::App& app) {
   app_ = &app;
-  app.add_option("--identity", file_, "age private key file for decryption; the key is not stored")
-      ->each(PreloadKeyFile)
-      ->type_name("FILE");
+  DeclareKeyFile(app);
+  // Not an alias in spelling.cc, because a file given this way is never used to authenticate.
+  app.add_option("--identity", file_)->each(PreloadKeyFile)->type_name("FILE")->group("");
 }
 
 offsite::FetchOptions IdentityFlag::ForFetch(bool accepts_unproven) const {

@@ -12,11 +12,11 @@
 
 namespace warden::cli {
 
-// The flag --identity, for files that are encrypted with age.
+// The private key for files that are encrypted with age: --key-file, or the older --identity.
 class IdentityFlag {
  public:
   void Declare(CLI::App& app);
-  // The named file, or else the file of --key-file if it has a private key.
+  // Empty if no given file has a private key.
   std::string file() const;
   offsite::FetchOptions ForFetch(bool accepts_unproven = false) const;
 

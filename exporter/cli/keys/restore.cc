@@ -194,7 +194,7 @@ Run DeclareKeysRestore(CLI::App& app) {
       ->excludes(apply);
   app.add_flag("--into-another-cluster", flags->into_another_cluster,
                "With --apply: allow a snapshot that appears to come from another cluster");
-  app.add_option("--receipt", flags->receipt,
+  app.add_option("--output", flags->receipt,
                  "Where to create the undo file for `keys undo`; default: the current directory")
       ->type_name("FILE");
   flags->identity.Declare(app);

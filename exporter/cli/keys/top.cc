@@ -65,7 +65,7 @@ void PrintUsage(Console& console, const KeysTopFlags& flags, const history::Usag
                       : flags.by == "namespace" ? "NAMESPACE"
                                                 : "RESOURCE";
   Print(console, flags.format.format(),
-        Table{.header = flags.space ? Row{group, "KEYS", "LIVING", "HISTORY", "SHARE"}
+        Table{.header = flags.space ? Row{group, "KEYS", "LIVE", "HISTORY", "SHARE"}
                                     : Row{group, "PUTS", "DELETIONS", "WRITTEN", "SHARE"},
               .rows = rows,
               .optional = {"SHARE", "DELETIONS"}},

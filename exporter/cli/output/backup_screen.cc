@@ -14,12 +14,10 @@ namespace {
 
 constexpr std::size_t kRowsShown = 15;
 
-std::string DescribeTrigger(const backup::Manifest& backup) {
-  if (backup.is_assembled()) return "assembled";
+bool IsManualBackup(const backup::Manifest& backup) {
   const backup::Trigger& trigger = backup.trigger;
-  const bool is_manual = trigger.kind == backup::TriggerKind::kManual &&
-                         trigger.needed_by.empty() && trigger.by.empty();
-  return is_manual ? "manual" : trigger.Describe();
+  return !backup.is_assembled() && trigger.kind == backup::TriggerKind::kManual &&
+         trigger.needed_by.empty() && trigger.by.empty();
 }
 
 std::string DescribeCopiesOf(const BackupListing& listing, const std::string& id) {
@@ -46,7 +44,8 @@ Row ToBackupRow(const Console& console, const BackupListing& listing,
           DescribeCopiesOf(listing, backup.id),
           console.is_verbose ? backup.member_name : "",
           console.is_verbose ? backup.backup_class : "",
-          DescribeTrigger(backup),
+          DescribeOrigin(backup),
+          IsManualBackup(backup) && !backup.notes.empty() ? backup.notes.front() : "",
           DescribePins(backup, now),
           backup.quarantined};
 }
@@ -118,12 +117,22 @@ std::string DescribeChecks(int level, const snapshot::Attestation& attestation) 
   return "all records are valid, but the hash was not verified by a quorum";
 }
 
+std::string DescribeOrigin(const backup::Manifest& backup) {
+  if (backup.is_assembled()) return "assembled";
+  return IsManualBackup(backup) ? "manual" : backup.trigger.Describe();
+}
+
 std::string DescribePins(const backup::Manifest& backup, WallTime now) {
   std::vector<std::string> pins;
   for (const backup::Hold& hold : backup.holds) {
     if (!hold.IsActive(now)) continue;
-    const std::string by = hold.by == "manual" ? "pinned manually" : "pinned by " + hold.by;
-    pins.push_back(hold.reason.empty() ? by : hold.reason);
+    if (!hold.reason.empty()) {
+      pins.push_back(hold.reason);
+    } else if (hold.by != "manual") {
+      pins.push_back("by " + hold.by);
+    } else {
+      pins.push_back(hold.until ? "until " + FormatTime(*hold.until) : "indefinitely");
+    }
   }
   return Join(pins, "; ");
 }
@@ -135,10 +144,13 @@ std::string FormatBackupList(const Console& console, const BackupListing& listin
                        WrapCommand(label, console.printer(listing.if_empty), console.columns));
   }
   Table table{.header = {"ID", "TAKEN", "SIZE", "STORED", "VERIFIED", "COPIES", "MEMBER", "CLASS",
-                         "TRIGGER", "PINNED", "ERROR"},
+                         "TRIGGER", "NOTE", "PINNED", "ERROR"},
               .rows = {}};
   for (const backup::Manifest& backup : listing.backups) {
     table.rows.push_back(ToBackupRow(console, listing, backup, now));
+    // Otherwise the note would push the trigger of every backup onto a second line.
+    if (IsManualBackup(backup) && !backup.notes.empty() && !console.is_verbose)
+      table.optional = {"STORED"};
   }
   const std::string more = KeepFirstRows(console, table, "backup");
   std::string text = SummarizeListing(listing, now);

@@ -18,6 +18,9 @@ std::string ShortId(const std::string& id);
 // "hash verified by a quorum", or how far a snapshot of that level was checked without one.
 std::string DescribeChecks(int level, const snapshot::Attestation& attestation);
 
+// "manual", "assembled", or what triggered the backup.
+std::string DescribeOrigin(const backup::Manifest& backup);
+
 // Why the backup is kept from retention; empty: it is not.
 std::string DescribePins(const backup::Manifest& backup, WallTime now);
 

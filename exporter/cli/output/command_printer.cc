@@ -42,6 +42,8 @@ struct TargetCopier {
 
   bool Accepts(const std::string& name) const { return FindUsedOption(suggested, name) != nullptr; }
 
+  bool AcceptsUrl() const { return Accepts("--destination") && Accepts("--key-file"); }
+
   bool Has(std::string_view name) const {
     return std::ranges::any_of(invocation.arguments, [&](std::string_view word) {
       return word.substr(0, word.find('=')) == name;
@@ -89,18 +91,28 @@ struct TargetCopier {
   }
 
   // The name of a configured destination selects no cluster, and would change what a command such
-  // as `backup prune` does. Only the commands with --key-file take a URL.
+  // as `backup prune` does. Not every command takes a URL.
   bool CopyDestination() {
     const std::string url = Join(Given("--destination"), "");
     if (!setup::MayBeDestinationUrl(url)) return false;
-    if (!Accepts("--key-file")) return true;
+    if (!AcceptsUrl()) return true;
     // Lower layers know the URL only by a name that exists during this run.
     std::vector<std::string>& words = invocation.arguments;
     const auto own = std::ranges::find(words, "--destination");
     if (words.end() - own >= 2 && !setup::MayBeDestinationUrl(own[1])) words.erase(own, own + 2);
     Add("--destination", {config::CheckNoCredentials(url).ok() ? url : "URL"});
-    Copy({"--key-file"});
+    CopyKeyFiles("--key-file");
     return true;
+  }
+
+  // The suggestion may already have one of two files.
+  void CopyKeyFiles(const char* flag) {
+    const CLI::Option* option = running.get_option_no_throw(flag);
+    if (option == nullptr) return;
+    std::vector<std::string>& words = invocation.arguments;
+    for (const std::string& file : option->results()) {
+      if (std::ranges::count(words, file) == 0) words.insert(words.end(), {"--key-file", file});
+    }
   }
 
   bool CopyEndpoints() {
@@ -124,8 +136,7 @@ struct TargetCopier {
     std::erase(cluster, "true");
     std::erase(cluster, "false");
     // A cluster at a destination is not one of the configuration.
-    if (uses_destination && !Accepts("--key-file") && Given("--config.file").empty())
-      cluster.clear();
+    if (uses_destination && !AcceptsUrl() && Given("--config.file").empty()) cluster.clear();
     if (!Has("--endpoints") && !Has("--config.file")) {
       // The bare switch would hide the name. With a name, the flag still selects all members.
       std::vector<std::string>& words = invocation.arguments;
@@ -141,11 +152,16 @@ struct TargetCopier {
     if (!names_configured && !Has("--config.file") && Given("--config.file").empty()) {
       const bool uses_endpoints = CopyEndpoints();
       const bool is_selected = (uses_workload && Accepts("workload")) ||
-                               (uses_destination && Accepts("--key-file")) || Has("--endpoints");
+                               (uses_destination && AcceptsUrl()) || Has("--endpoints");
       if ((uses_workload || uses_destination || uses_endpoints) && !is_selected) AddPlaceholder();
     }
 
-    Copy({"--identity", "--encryption-config"});
+    // `doctor` would test the key instead of using it.
+    if (suggested.get_option_no_throw("--identity") != nullptr && invocation.command != "doctor") {
+      CopyKeyFiles("--key-file");
+      CopyKeyFiles("--identity");
+    }
+    Copy({"--encryption-config"});
     const bool uses_ssh =
         invocation.command == "recover" || Has("--remote") || Has("--all-members");
     if (uses_ssh) CopySsh();
@@ -184,6 +200,12 @@ struct TargetCopier {
   }
 };
 
+// Unlike SUDO_USER, this is false inside a root shell or a script that was started with sudo.
+bool WasRunWithSudo() {
+  const std::string command = GetVariable("SUDO_COMMAND");
+  return command.substr(0, command.find(' ')).ends_with("/etcd-warden");
+}
+
 // The pod has its own connection to etcd, so this leaves out the flags that can hold a password.
 std::string RepeatInPod(const CLI::App& running) {
   std::vector<std::string> words;
@@ -191,7 +213,9 @@ std::string RepeatInPod(const CLI::App& running) {
     words.insert(words.begin(), app->get_name());
   std::set<const CLI::Option*> seen;
   for (const CLI::Option* option : running.parse_order()) {
-    const std::string name = option->get_name();
+    // get_name() is empty for a hidden flag, such as --identity.
+    const std::string name =
+        option->get_lnames().empty() ? option->get_name() : "--" + option->get_lnames().front();
     const bool is_login = name == "--user" || name == "--password" || name == "--endpoints";
     if (is_login || !seen.insert(option).second) continue;
     const bool is_switch = option->get_items_expected_max() == 0;
@@ -213,6 +237,8 @@ std::string RepeatInPod(const CLI::App& running) {
 CommandPrinter MakeCommandPrinter(const CLI::App& root, const CLI::App& running) {
   return [&root, &running](Invocation invocation) {
     if (invocation.command == setup::kThisCommandInPod) return RepeatInPod(running);
+    // Whatever made this run need sudo, such as the installed configuration, applies to the next.
+    if (WasRunWithSudo() && invocation.command != "help") invocation.needs_root = true;
     const CLI::App* suggested = &root;
     for (const std::string_view word : Split(invocation.command, ' ')) {
       const auto found = suggested->get_subcommands(

@@ -48,7 +48,7 @@ std::string FindNamedFormat(const CLI::Option* flag) {
   if (flag->count() > 0) return flag->results().back();
   const std::string formats = flag->get_type_name();
   const std::string variable = GetVariable("ETCDCTL_WRITE_OUT");
-  return formats != kTextFormats && HasFormat(formats, variable) ? variable : "";
+  return !formats.ends_with(kTextFormats) && HasFormat(formats, variable) ? variable : "";
 }
 
 }  // namespace
@@ -57,10 +57,14 @@ void FormatFlag::Declare(CLI::App& app, const std::string& formats) {
   formats_ = formats;
   text_ = Split(formats, '|').front();
   CLI::Option* option = app.add_option_function<std::string>(
-      "-w,--write-out", [this](const std::string& text) { text_ = text; },
-      "Output format. On a terminal, the default is summary");
-  option->type_name(formats)
-      ->default_str(text_)
+      "-w,--write-out", [this](const std::string& text) { text_ = text; }, "Output format");
+  if (text_ == "yaml") {  // a document looks the same on a terminal
+    option->type_name(formats)->default_str(text_);
+  } else {
+    option->type_name(HasFormat(formats, "summary") ? formats : "summary|" + formats)
+        ->description("Output format; default: summary on a terminal, otherwise " + text_);
+  }
+  option
       ->check([formats](const std::string& text) {
         // Every command accepts the names that etcdctl has for text.
         const bool known =
@@ -147,8 +151,12 @@ void PrintLine(Console& console, Format format, const std::string& line, const J
 }
 
 void PrintHelp(Console& console, const std::string& help) {
-  const bool is_narrow = console.is_screen() && console.columns < kScreenColumns;
-  console.out << (is_narrow ? JoinParagraphs(help) : help);
+  const std::size_t columns =
+      console.is_screen() ? std::min(console.columns, kScreenColumns) : kScreenColumns;
+  const std::string joined = JoinParagraphs(help);
+  std::vector<std::string> lines;
+  for (const std::string_view line : Split(joined, '\n')) lines.push_back(Wrap(line, columns));
+  console.out << Join(lines, "\n");
 }
 
 void Note(Console& console, const std::string& text) {

@@ -48,7 +48,7 @@ void Print(Console& console, Format format, const Table& table, const Json& json
 // Prints `json`, or the line.
 void PrintLine(Console& console, Format format, const std::string& line, const Json& json);
 
-// Prints the text of --help, whose paragraphs are broken anew for a narrow screen.
+// Prints the text of --help, wrapped at words to fit the screen or 100 columns.
 void PrintHelp(Console& console, const std::string& help);
 
 // "etcd-warden: text" on the error stream.

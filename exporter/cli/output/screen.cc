@@ -264,7 +264,7 @@ std::string JoinParagraphs(std::string_view text) {
 }
 
 std::string Highlight(const std::string& line) {
-  constexpr std::string_view kFaults = "FAIL FAILED FAULT FAULTY LOSS QUARANTINED";
+  constexpr std::string_view kFaults = "FAIL FAILED FAULT UNHEALTHY LOSS QUARANTINED";
   constexpr std::string_view kWarnings = "RISK UNKNOWN WARNING";
   // These words mark a finding only at the beginning of a line, or before a colon.
   constexpr std::string_view kFaultLabels = "critical error";

@@ -62,7 +62,7 @@ std::string DescribeVoters(const diagnosis::Verdict& verdict) {
   if (verdict.voters == 0) return "member list unavailable";
   std::string healthy =
       fmt::format("{}/{} voting members healthy", verdict.voters_working, verdict.voters);
-  // A member can serve reads and still be FAULTY in the table, for example during an alarm.
+  // A member can serve reads and still be UNHEALTHY in the table, for example during an alarm.
   const auto only_reads = [](const auto& each) { return each.works() && !each.is_healthy(); };
   if (std::ranges::any_of(verdict.members, only_reads))
     return fmt::format("{}/{} voting members serving reads", verdict.voters_working,
@@ -114,7 +114,7 @@ std::string StateOf(const diagnosis::MemberVerdict& member) {
       (member.works() && !member.status && !member.is_hidden)) {
     return "UNKNOWN";
   }
-  if (!member.is_healthy() && !member.is_obsolete) return "FAULTY";
+  if (!member.is_healthy() && !member.is_obsolete) return "UNHEALTHY";
   return member.warnings.empty() ? "ok" : "WARNING";
 }
 

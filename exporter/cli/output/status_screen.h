@@ -10,7 +10,7 @@
 
 namespace warden::cli {
 
-// "ok", "WARNING", "FAULTY" or "UNKNOWN".
+// "ok", "WARNING", "UNHEALTHY" or "UNKNOWN".
 std::string StateOf(const diagnosis::MemberVerdict& member);
 
 // `cluster` is assessed with `verdict`.

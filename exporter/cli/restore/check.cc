@@ -99,6 +99,7 @@ Run DeclareRestoreCheck(CLI::App& app) {
   flags->identity.Declare(app);
   app.add_option("--timeout", flags->wait,
                  "How long to wait for all members to respond and agree; 0: check once")
+      ->type_name("DURATION")
       ->capture_default_str();
   flags->connection.Declare(app, "1m", {.limits_requests = true});
   flags->format.Declare(app);

@@ -70,11 +70,12 @@ void KubeadmFlags::Declare(CLI::App& app) {
   app.add_flag("--yes", yes_, "Skip the confirmation prompt for --kubeadm and --all-members");
   app.add_flag("--dry-run", dry_run_,
                "Check this host and change nothing; with --kubeadm, also print each node's steps");
-  app.add_option("--until", until_, "With --kubeadm: stop after this step")
+  app.add_option("--stop-after", until_, "With --kubeadm: stop after this step")
       ->type_name("stopped|swapped|etcd");
   app.add_flag("--peers-stopped", peers_stopped_,
                "With --kubeadm: assume the other members are stopped or already restored");
   app.add_option("--timeout", timeout_, "With --kubeadm: timeout for each step")
+      ->type_name("DURATION")
       ->capture_default_str();
   app.add_option("--cacert", ca_cert_, "With --kubeadm: etcd CA certificate for the health check")
       ->type_name("FILE")
@@ -91,13 +92,14 @@ void KubeadmFlags::DeclareForUndo(CLI::App& app) {
   app_ = &app;
   kubeadm_ = true;
   app.add_option("--timeout", timeout_, "How long each step waits for a pod to stop")
+      ->type_name("DURATION")
       ->capture_default_str();
 }
 
 Status KubeadmFlags::Check() const {
   if (kubeadm_) return Options().status();
   for (const CLI::Option* option : app_->parse_order()) {
-    for (const char* name : {"--manifests-dir", "--until", "--peers-stopped", "--timeout",
+    for (const char* name : {"--manifests-dir", "--stop-after", "--peers-stopped", "--timeout",
                              "--cacert", "--cert", "--key"}) {
       if (option->get_name() == name)
         return BadFlags(std::string(name) + " can be used only together with --kubeadm");
@@ -114,7 +116,7 @@ Result<restore::LocalOptions> KubeadmFlags::Options() const {
   options.peers_stopped = peers_stopped_;
   if (!until_.empty()) {
     options.until = restore::ParseUntil(until_);
-    if (!options.until) return BadFlags("--until: use stopped, swapped or etcd");
+    if (!options.until) return BadFlags("--stop-after: use stopped, swapped or etcd");
   }
   Result<Milliseconds> timeout = ParseDuration(timeout_);
   if (!timeout.ok()) return std::move(timeout).WithContext("--timeout").error();
@@ -126,10 +128,9 @@ Result<restore::LocalOptions> KubeadmFlags::Options() const {
 int DescribeRestoreKubeadm(Console& console, const KubeadmFlags& flags, const restore::Plan& plan) {
   const Result<restore::LocalOptions> options = flags.Options();
   if (!options.ok()) return Fail(console, kUsage, options.error());
-  console.out << "Run the command on all nodes at the same time. Or run it with --until stopped on "
-                 "each node,\n"
-                 "then with --until swapped on each node, then with --until etcd, and then without "
-                 "--until.\n"
+  console.out << "Run the command on all nodes at the same time. Or run it on each node with\n"
+                 "--stop-after stopped, then with --stop-after swapped, then with\n"
+                 "--stop-after etcd, and finally without --stop-after.\n"
                  "If any of steps 2 to 5 fails, the command undoes it.\n";
   for (const restore::MemberDirectories& place : plan.places) {
     const std::string urls = Join(restore::PeerUrlsOf(plan, place.name), ", ");

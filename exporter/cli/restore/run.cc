@@ -195,7 +195,7 @@ Run DeclareRestoreRun(CLI::App& app) {
   flags->kubeadm.Declare(app);
   flags->all.Declare(
       app, {"SNAPSHOT", "--member", "--again", "--with-tool", "--owner", "--data-dir", "--wal-dir",
-            "--until", "--peers-stopped", "--manifests-dir", "--cacert", "--cert", "--key"});
+            "--stop-after", "--peers-stopped", "--manifests-dir", "--cacert", "--cert", "--key"});
   flags->format.Declare(app);
   app.footer(
       "Runs a manual restore. In most cases, use `recover` instead.\n"

@@ -15,6 +15,7 @@ namespace {
 struct CheckConfigFlags {
   std::string file;
   std::string web_file;
+  bool prints = false;
   FormatFlag format;
 };
 
@@ -33,13 +34,24 @@ int RunCheckConfig(Console& console, const CheckConfigFlags& flags) {
   if (!web.ok()) messages.push_back(web.message());
   const bool is_ok = report.is_usable && web.ok();
   for (const std::string& line : messages) console.err << line << "\n";
+  std::string shown;
+  if (flags.prints && report.is_usable) {
+    const Result<config::ValidConfig> config = config::Load(*file);
+    if (!config.ok()) return Fail(console, kUsage, config.error());
+    shown = config->shown();
+  }
   if (flags.format.format() == Format::kJson) {
-    PrintLine(console, Format::kJson, "",
-              {{"file", *file},
-               {"ok", is_ok},
-               {"clusters", report.clusters},
-               {"warnings", report.warnings},
-               {"messages", messages}});
+    Json json = {{"file", *file},
+                 {"ok", is_ok},
+                 {"clusters", report.clusters},
+                 {"warnings", report.warnings},
+                 {"messages", messages}};
+    if (!shown.empty()) json["yaml"] = shown;
+    PrintLine(console, Format::kJson, "", json);
+    return is_ok ? kSuccess : kUsage;
+  }
+  if (flags.prints) {
+    console.verbatim() << shown;
     return is_ok ? kSuccess : kUsage;
   }
   if (report.is_usable) {
@@ -61,6 +73,9 @@ Run DeclareCheckConfig(CLI::App& app) {
   app.add_option("--web.config.file", flags->web_file,
                  "Also validate this web configuration (TLS and users)")
       ->type_name("FILE");
+  app.add_flag("--print", flags->prints,
+               "Print the configuration without comments or secrets. For the defaults of omitted "
+               "keys, see `etcd-warden help configuration`");
   flags->format.Declare(app, kTextFormats);
   return [flags](Console& console) { return RunCheckConfig(console, *flags); };
 }

@@ -348,7 +348,7 @@ int RunServiceUpdate(Console& console, const InitFlags& flags) {
     listed.push_back({{"path", file.path.string()}, {"existed", false}});
   }
   text += is_dry_run ? "would start the certificate watcher if the service is running"
-                     : "The service now picks up renewed certificates automatically.";
+                     : "The service and its helper units are up to date.";
   PrintLine(console, flags.format.format(), text, {{"dry_run", is_dry_run}, {"files", listed}});
   return kSuccess;
 }

@@ -113,7 +113,7 @@ Status RunPrepareChart(Console& console, const PrepareChartFlags& flags) {
 Run DeclarePrepareChart(CLI::App& app) {
   auto flags = std::make_shared<PrepareChartFlags>();
   setup::ChartOptions& options = flags->options;
-  app.add_option("directory", options.directory, "New directory, or that of an earlier run")
+  app.add_option("directory", options.directory, "New directory, or one from an earlier run")
       ->type_name("DIR")
       ->required();
   app.add_option("--destination", options.destination, "Bucket URL or rclone remote for backups")
@@ -132,7 +132,7 @@ Run DeclarePrepareChart(CLI::App& app) {
   app.add_option("--image", options.image, "Container image; not needed with a released chart")
       ->type_name("IMAGE");
   app.add_option("--etcd-image", options.etcd_image,
-                 "etcd image for restore tests, auto for the cluster's own, or none")
+                 "etcd image for drills, auto for the cluster's own, or none")
       ->type_name("IMAGE")
       ->capture_default_str();
   app.add_option("--nodes", options.nodes, "Number of control plane nodes")

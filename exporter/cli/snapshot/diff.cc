@@ -161,9 +161,9 @@ Run DeclareSnapshotDiff(CLI::App& app) {
   auto flags = std::make_shared<SnapshotDiffFlags>();
   app.add_option("before", flags->before, "Older snapshot file, backup ID or \"latest\"")
       ->required()
-      ->type_name("FILE");
+      ->type_name("FILE|BACKUP-ID");
   app.add_option("after", flags->after, "Newer snapshot; optional with --at-revision or --at-time")
-      ->type_name("FILE");
+      ->type_name("FILE|BACKUP-ID");
   app.add_flag("--keys", flags->keys, "List every key that differs instead of counts per prefix");
   flags->read.Declare(app, "In the older snapshot, use");
   flags->format.Declare(app);

@@ -102,7 +102,7 @@ int RunSnapshotGet(Console& console, const SnapshotGetFlags& flags) {
 
 Run DeclareSnapshotGet(CLI::App& app) {
   auto flags = std::make_shared<SnapshotGetFlags>();
-  app.add_option("file", flags->file, kStateHelp)->required()->type_name("FILE");
+  app.add_option("file", flags->file, kStateHelp)->required()->type_name("FILE|BACKUP-ID");
   app.add_option("key", flags->keys,
                  "Key to print. Control characters are escaped on a terminal. "
                  "Multiple keys require -w json")

@@ -60,7 +60,7 @@ int RunSnapshotKeys(Console& console, const SnapshotKeysFlags& flags) {
 
 Run DeclareSnapshotKeys(CLI::App& app) {
   auto flags = std::make_shared<SnapshotKeysFlags>();
-  app.add_option("file", flags->file, kStateHelp)->required()->type_name("FILE");
+  app.add_option("file", flags->file, kStateHelp)->required()->type_name("FILE|BACKUP-ID");
   app.add_option("--prefix", flags->prefix, "List only keys that begin with this prefix");
   flags->read.Declare(app, "List");
   flags->format.Declare(app);

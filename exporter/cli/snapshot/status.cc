@@ -138,7 +138,7 @@ int RunSnapshotStatus(Console& console, const SnapshotStatusFlags& flags) {
 
 Run DeclareSnapshotStatus(CLI::App& app) {
   auto flags = std::make_shared<SnapshotStatusFlags>();
-  app.add_option("file", flags->file, kStateHelp)->required()->type_name("FILE");
+  app.add_option("file", flags->file, kStateHelp)->required()->type_name("FILE|BACKUP-ID");
   flags->read.Declare(app, "With \"latest\", describe");
   flags->format.Declare(app, "table|simple|json|fields");
   AcceptEtcdctlFlags(app);

@@ -68,6 +68,13 @@ TEST(CommandPrinter, RepeatsTheTargetAndNoSecret) {
       {"drill --destination s3://id:secret@b", {"backup list"}, "backup list --destination URL"},
       // Destinations.
       {"drill --destination /b --key-file k", {"recover"}, "recover --destination /b --key-file k"},
+      {"drill --destination /b --key-file k --identity i",
+       {"backup verify"},
+       "backup verify --destination /b --key-file k --key-file i"},
+      {"drill --key-file k",
+       {"backup fetch", {"1", "--key-file", "k"}},
+       "backup fetch 1 --key-file k"},
+      {"drill --key-file k", {"doctor"}, "doctor"},
       {"drill --destination far", {"backup prune"}, "backup prune"},
       {"drill --destination /b", {"drill", {"--destination", "name"}}, "drill --destination /b"},
       {"recover --destination /b --cluster c --endpoints a:1",
@@ -111,6 +118,15 @@ TEST(CommandPrinter, SpellsOutTheVariablesThatSudoDrops) {
   EXPECT_EQ(ParsedLine("status").printer()({"drill"}), "etcd-warden drill --config.file FILE");
   unsetenv("ETCDCTL_ENDPOINTS");
   unsetenv("ETCD_WARDEN_CONFIG");
+}
+
+TEST(CommandPrinter, KeepsSudoOnlyIfThisCommandWasRunWithIt) {
+  setenv("SUDO_COMMAND", "/usr/bin/etcd-warden status", 1);
+  EXPECT_EQ(ParsedLine("status").printer()({"drill"}), "sudo etcd-warden drill");
+  EXPECT_EQ(ParsedLine("status").printer()({"help"}), "etcd-warden help");
+  setenv("SUDO_COMMAND", "/bin/bash", 1);
+  EXPECT_EQ(ParsedLine("status").printer()({"drill"}), "etcd-warden drill");
+  unsetenv("SUDO_COMMAND");
 }
 // NOLINTEND(concurrency-mt-unsafe)
 

@@ -5,6 +5,7 @@
 
 #include "exporter/cli/command.h"
 #include "exporter/cli/complete.h"
+#include "exporter/cli/help_text.h"
 #include "exporter/cli/man_page.h"
 #include "tests/unit/support/has_parts.h"
 #include "tests/unit/support/transcript.h"
@@ -60,7 +61,7 @@ TEST_F(SmallTree, IsCompletedWordByWord) {
       {{"secret"}, "|"},
       {{"x"}, "|"},
       {{"snapshot", ""}, "save |"},
-      {{"-"}, "--help -h |"},
+      {{"-"}, "-h --help |"},
       // Behind a command: its flags if one is begun, its arguments otherwise.
       {{"snapshot", "save", ""}, "| files"},
       {{"snapshot", "save", "--d"}, "--dir --dry-run |"},
@@ -162,8 +163,8 @@ TEST_F(WholeTree, OffersEveryCommandAndEveryFlag) {
     const Completion completion = Complete(root, path);
     for (const CLI::Option* option : app.get_options()) {
       if (option->get_group().empty()) continue;  // accepted only for scripts of etcdctl
-      for (const std::string& name : option->get_lnames()) {
-        EXPECT_TRUE(std::ranges::count(completion.offers, "--" + name, &Offer::word) == 1)
+      for (const std::string& name : ListShownNames(*option)) {
+        EXPECT_TRUE(std::ranges::count(completion.offers, name, &Offer::word) == 1)
             << ::testing::PrintToString(path) << name;
       }
     }

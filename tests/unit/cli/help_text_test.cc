@@ -51,7 +51,7 @@ TEST(HelpText, ShowsAPositionalInSmallLettersBesideTheFlagOfThatName) {
   const CLI::App* const run = program.app().get_subcommand("restore")->get_subcommand("run");
   const std::string help = run->help();
   EXPECT_NE(help.find("[OPTIONS] [snapshot]\n"), std::string::npos) << help;
-  EXPECT_NE(help.find("\n  snapshot SNAPSHOT|BACKUP-ID "), std::string::npos) << help;
+  EXPECT_NE(help.find("\n  snapshot SNAPSHOT|BACKUP-ID\n"), std::string::npos) << help;
   EXPECT_NE(help.find("\n  --snapshot FILE "), std::string::npos) << help;
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/base/text.h"
 #include "exporter/cli/command.h"
 #include "tests/unit/support/transcript.h"
 
@@ -79,6 +80,7 @@ TEST(Program, RefusesMistakesAndNamesThem) {
       {{"status", "--endpoints=https://127.0.0.1:1", "--cacert=/nonexistent/ca"},
        "/nonexistent/ca"},
       {{"snapshot", "save"}, "file"},
+      {{"backup", "show"}, "backup show latest"},
       {{"serve", nowhere, "--user=root:x"}, "etcd-warden init"},
       {{"snapshot", "keys", "x.db", "--at-time=soon"}, "soon"},
       {{"defragment", nowhere, "--min-free=0x10"}, "0x10"},
@@ -110,15 +112,12 @@ TEST(Program, SuggestsWhatWasMeant) {
   const std::pair<std::vector<std::string>, std::string> guesses[] = {
       {{"statsu"}, "`etcd-warden status`"},
       {{"backups"}, "`etcd-warden backup list`"},
-      {{"backup", "ls"}, "`etcd-warden backup list`"},
-      {{"backup", "create"}, "`etcd-warden backup take`"},
+      {{"config", "show"}, "`etcd-warden check-config --print`"},
       {{"backup", "restore", "latest"}, "`etcd-warden recover`"},
       {{"member", "rm", "etcd-1"}, "`etcd-warden member remove`"},
       {{"verify"}, "`etcd-warden backup verify`"},
-      {{"status", "-o", "json"}, "-w json"},
-      {{"backup", "list", "--json"}, "-w json"},
-      {{"doctor", "-v"}, "--verbose"},
-      {{"serve", "--config=file"}, "--config.file FILE"},
+      {{"backup", "take", "--tag", "x"}, "--reason TEXT"},
+      {{"-v"}, "--version"},
       {{"recover", "--dryrun"}, "--dry-run"},
   };
   for (const auto& [words, meant] : guesses) {
@@ -126,6 +125,14 @@ TEST(Program, SuggestsWhatWasMeant) {
     EXPECT_EQ(finished.code, kUsage) << meant;
     EXPECT_TRUE(finished.err.ends_with("did you mean " + meant + "?\n")) << finished.err;
   }
+}
+
+TEST(Program, WrapsPipedHelpAndPutsCommonOptionsFirst) {
+  const std::string help = RunWords({"recover", "--help"}).out;
+  for (const std::string_view line : Split(help, '\n')) EXPECT_LE(line.size(), 100U) << line;
+  EXPECT_LT(help.find("\n  --at-time "), help.find("\nMore options:"));
+  EXPECT_GT(help.find("\n  --bump-revision "), help.find("\nMore options:"));
+  EXPECT_EQ(help.find("--identity"), std::string::npos);
 }
 
 TEST(Program, ListsItsCommands) {

@@ -83,14 +83,14 @@ TEST(ScreenBuffer, ChangesNothingUntilItIsEnabledAndColoursOnlyFaults) {
   std::stringbuf terminal;
   ScreenBuffer buffer(terminal);
   std::ostream out(&buffer);
-  out << "etcd-1 FAULTY after a restart\n";
+  out << "etcd-1 FAILED after a restart\n";
   buffer.Enable(20, true);
   out << "etcd-1 "
-      << "FAULTY after a restart\nno error here\n"
+      << "FAILED after a restart\nno error here\n"
       << "Continue? " << std::flush;
   EXPECT_EQ(terminal.str(),
-            "etcd-1 FAULTY after a restart\n"
-            "etcd-1 \x1b[31mFAULTY\x1b[m after\na restart\nno error here\nContinue? ");
+            "etcd-1 FAILED after a restart\n"
+            "etcd-1 \x1b[31mFAILED\x1b[m after\na restart\nno error here\nContinue? ");
 }
 
 std::string RandomName(std::mt19937& random) {

@@ -37,7 +37,7 @@ TEST(Spelling, EveryCommandHasTheCommonFlagsThatApplyToIt) {
       "restore check",   "snapshot diff",   "snapshot get",    "snapshot keys",
       "snapshot status", "snapshot verify", "status",          "version",
       "files list"};
-  const std::map<std::string, std::string> types = {{"--identity", "FILE"},
+  const std::map<std::string, std::string> types = {{"--key-file", "FILE"},
                                                     {"--ignore", "CHECK"},
                                                     {"--destination", "NAME"},
                                                     {"--at-time", "TIME"}};
@@ -56,8 +56,10 @@ TEST(Spelling, EveryCommandHasTheCommonFlagsThatApplyToIt) {
               name == "recover" || (name.starts_with("keys ") && name != "keys undo"));
     EXPECT_EQ(has("--plan"), name == "restore run" || name == "restore check");
     EXPECT_FALSE(has("--identity-file"));
-    // Elsewhere, these are the old names of --hold and --timeout.
-    EXPECT_EQ(has("--for") || has("--wait"), name.starts_with("maintenance "));
+    EXPECT_TRUE(!has("--identity") || has("--key-file"));
+    for (const char* old : {"--hold", "--file", "--receipt", "--report"}) EXPECT_FALSE(has(old));
+    // Elsewhere, this is the old name of --timeout.
+    EXPECT_EQ(has("--wait"), name.starts_with("maintenance "));
     EXPECT_FALSE(has("--config.file") && app->get_option("--config.file")->get_required());
     EXPECT_TRUE(!has("--ignore") || app->get_option("--ignore")->get_delimiter() == ',');
     for (const auto& [flag, type] : types) {
@@ -82,16 +84,38 @@ TEST(Spelling, OlderFlagsMeanTheCurrentOnes) {
            {"keys restore --from latest --prefix --for",
             "keys restore --from latest --prefix --for"},
            {"--identity-file k drill", "drill --identity k"},
-           {"backup pin --for 1d -- --for", "backup pin --hold 1d -- --for"},
+           {"backup pin --hold 1d -- --hold", "backup pin --for 1d -- --hold"},
+           {"backup take --hold=1d", "backup take --pin=1d"},
+           {"keys export --file json", "keys export --output json"},
+           {"keys restore --receipt f", "keys restore --output f"},
+           {"recover --report f --host a=b", "recover --output f --host a=b"},
+           {"recover --file f", "recover --file f"},
+           {"files extract --host a", "files extract --from-host a"},
            {"backup take --command-timeout=1m", "backup take --timeout=1m"},
            {"restore check --wait 0 --command-timeout 1s",
             "restore check --timeout 0 --command-timeout 1s"},
            {"--cluster endpoint health", "endpoint health --cluster"},
            {"keys top --since 2h", "keys top --since 2026-12-24T10:00:00.000Z"},
-           {"restore run --until=stopped", "restore run --until=stopped"},
+           {"restore run --until=stopped", "restore run --stop-after=stopped"},
            {"defrag --cluster prod", "defrag --cluster=prod"},
            {"endpoint --cluster status", "endpoint status --cluster"},
            {"keys restore --prefix= --apply", "keys restore --prefix  --apply"}}) {
+    EXPECT_EQ(Normalized(typed), meant);
+  }
+}
+
+TEST(Spelling, AcceptsTheHabitsOfOtherTools) {
+  for (const auto& [typed, meant] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"backup ls --json", "backup list --write-out=json"},
+           {"backup create -v", "backup take --verbose"},
+           {"-o json --config f status", "status --write-out json --config.file f"},
+           {"keys show k -oyaml", "keys show k --write-out=yaml"},
+           {"backup delete ls -y", "backup delete ls --yes"},
+           {"keys export -o yaml", "keys export --write-out yaml"},
+           {"keys export -o a.yaml", "keys export --output a.yaml"},
+           {"restore plan latest -o json", "restore plan latest -o json"},
+           {"files extract --output json", "files extract --output json"},
+           {"keys restore --prefix -y -- -y", "keys restore --prefix -y -- -y"}}) {
     EXPECT_EQ(Normalized(typed), meant);
   }
 }

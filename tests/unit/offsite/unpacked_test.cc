@@ -95,7 +95,7 @@ TEST_F(UnpackedTest, AnEncryptedFileNeedsTheRightIdentity) {
   const std::filesystem::path packed = Make("age -R <(age-keygen -y key)");
   const Status none = Open(packed).status();
   EXPECT_EQ(none.code(), Code::kInvalidArgument);
-  EXPECT_NE(none.message().find("--identity FILE"), std::string::npos) << none.message();
+  EXPECT_NE(none.message().find("--key-file FILE"), std::string::npos) << none.message();
   EXPECT_EQ(Open(packed, "other").status().code(), Code::kPermissionDenied);
 }
 
