@@ -154,7 +154,9 @@ warden_module(machine
           join_settings.cc launch.cc listens.cc manifests.cc manual_node.cc member_node.cc peer_checks.cc
           k0s.cc openshift.cc pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc
           services.cc settings_files.cc shell_command.cc static_pod.cc supervised_node.cc systemd.cc unit_files.cc
-          unit_syntax.cc workload_etcd.cc)
+          unit_syntax.cc workload_etcd.cc
+          certificate_mismatches.cc etcd_setup.cc mismatches.cc outdated_end.cc service_exit.cc setting.cc
+          stored_member.cc)
 
 warden_module(remote
   LAYER observation
@@ -296,6 +298,7 @@ warden_module(recover
           member_data.cc member_steps.cc planning.cc progress_of_restore.cc proposal.cc readiness.cc recovery.cc
           rehearsal.cc repair.cc request.cc later_writes.cc salvage.cc salvage_notes.cc salvage_result.cc salvager.cc
           sampler.cc situation.cc stages.cc stored.cc survey.cc
+          host_comparison.cc
   LIBRARIES PkgConfig::CRYPT)
 
 warden_module(health

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "exporter/etcd/membership.h"
+#include "exporter/machine/mismatches.h"
 #include "exporter/workload/containers.h"
 
 namespace warden::doctor {
@@ -30,6 +31,19 @@ void DropConnectionAdvice(diagnosis::MemberVerdict& member, Findings& findings) 
     if (finding.cause != Cause::kNoConnection && finding.cause != Cause::kCallHangs) continue;
     std::erase(member.remedies, finding.advice);
     finding.advice = Remedy();
+  }
+}
+
+// The general advice for a member that does not respond is to read its log, which is at hand here.
+void QuoteCurrentErrors(const machine::DownEtcd& etcd, diagnosis::MemberVerdict& member,
+                        Findings& findings) {
+  if (!etcd.setup || etcd.setup->errors.empty()) return;
+  for (Finding& finding : findings) {
+    if (finding.key() != member.key() || finding.cause != Cause::kCallHangs) continue;
+    const Remedy advice = Remedy(DescribeUnknownCause(*etcd.setup))
+                              .Then({". To compare all hosts, run ", {"recover", {"--dry-run"}}});
+    std::ranges::replace(member.remedies, finding.advice, advice);
+    finding.advice = advice;
   }
 }
 
@@ -73,8 +87,12 @@ std::vector<DownMember> ExplainDownMembers(const std::vector<machine::DownEtcd>&
   for (const machine::DownEtcd& etcd : etcds) {
     const auto member = std::ranges::find_if(
         verdict.members, [&](const auto& each) { return IsDownAt(each, etcd.urls); });
-    auto explanation = machine::ExplainDownEtcd(etcd);
-    if (member == verdict.members.end() || !explanation) continue;
+    if (member == verdict.members.end()) continue;
+    auto explanation = machine::ExplainDownEtcd(etcd, member->listed ? &*member->listed : nullptr);
+    if (!explanation) {
+      QuoteCurrentErrors(etcd, *member, verdict.findings);
+      continue;
+    }
     Finding& finding = explanation->finding;
     if (finding.severity == Severity::kNotChecked) {
       verdict.unchecked.push_back(finding);

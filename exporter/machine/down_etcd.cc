@@ -2,8 +2,12 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "exporter/base/text.h"
 #include "exporter/datadir/data_directory.h"
+#include "exporter/machine/mismatches.h"
+#include "exporter/machine/preflight.h"
 
 namespace warden::machine {
 namespace {
@@ -15,6 +19,24 @@ std::string DescribeLastLine(const EtcdLog& log) {
   if (!log.failure.ok()) return "its log cannot be read: " + log.failure.cause();
   if (log.lines.empty()) return "no log was found";
   return fmt::format("its log ends with [{}]", MessageOfLine(log.lines.back()));
+}
+
+// Returns the mismatch that explains the most, or OK.
+Status FindOwnMismatch(const DownEtcd& etcd, const mvcc::Member* listed) {
+  if (!etcd.setup) return {};
+  const StoredMember& stored = etcd.setup->stored;
+  const ComparedMember member{
+      .name = etcd.name,
+      .setup = *etcd.setup,
+      .peer_urls = listed != nullptr ? listed->peer_urls : stored.PeerUrls(),
+      .has_peers = stored.members.size() != 1,
+      .is_running = etcd.is_running == true};
+  const Mismatches found = FindMismatches({member}, etcd.inspected).front();
+  const auto best = std::ranges::max_element(found, {}, &Mismatch::effect);
+  if (best == found.end() || best->effect == Mismatch::Effect::kPossible) return {};
+  const bool needs_start = best->effect == Mismatch::Effect::kLastExit && !member.is_running;
+  return needs_start ? best->problem.AndRemedy({"to start etcd, run ", {"recover"}})
+                     : best->problem;
 }
 
 }  // namespace
@@ -32,9 +54,16 @@ DownEtcd InspectDownEtcd(Files& files, const InstalledEtcd& etcd) {
                 .name = etcd.name,
                 .urls = ClientUrlsOf(etcd),
                 .log = ReadEtcdLog(files, etcd)};
-  if (etcd.data_dir.empty()) return down;
+  const Env env{.files = files};
+  down.inspected = env.clock.Now();
+  if (etcd.data_dir.empty()) {
+    down.setup = ReadEtcdSetup(etcd, "", down.log, false, env);
+    return down;
+  }
   const auto is_locked = IfPresent(files.IsLocked(datadir::DatabaseIn(etcd.data_dir)));
   if (is_locked.ok()) down.is_running = is_locked->value_or(false);
+  const auto version = FindProgramVersion(etcd, env).IgnoreError("it is then not compared");
+  down.setup = ReadEtcdSetup(etcd, version.value_or(""), down.log, down.is_running == true, env);
   // A full disk can also keep the error out of the log.
   const Files::Path directory = etcd.wal_dir.value_or(etcd.data_dir);
   const Result<std::uint64_t> free = files.FreeBytes(directory);
@@ -43,10 +72,12 @@ DownEtcd InspectDownEtcd(Files& files, const InstalledEtcd& etcd) {
   return down;
 }
 
-std::optional<DownExplanation> ExplainDownEtcd(const DownEtcd& etcd) {
+std::optional<DownExplanation> ExplainDownEtcd(const DownEtcd& etcd, const mvcc::Member* listed) {
   const bool is_running = etcd.is_running == true;
-  const auto end = is_running ? FindStartupBlocker(etcd.log.lines) : FindEtcdEnd(etcd.log.lines);
-  if (is_running && !end) return std::nullopt;
+  auto end = is_running ? FindStartupBlocker(etcd.log.lines) : FindEtcdEnd(etcd.log.lines);
+  if (etcd.setup) end = etcd.setup->end;
+  const Status mismatch = FindOwnMismatch(etcd, listed);
+  if (is_running && !end && mismatch.ok()) return std::nullopt;
 
   std::string who = etcd.source.ends_with(".yaml") ? "the etcd static pod" : etcd.source;
   if (!etcd.state.empty()) who += fmt::format(" ({})", etcd.state);
@@ -56,7 +87,12 @@ std::optional<DownExplanation> ExplainDownEtcd(const DownEtcd& etcd) {
   if (cause == EndCause::kOther)
     finding.advice = Remedy(fmt::format("see `{}`; ", etcd.log.command)).Then(finding.advice);
 
-  if (end) {
+  if (!mismatch.ok()) {
+    finding.found = fmt::format("{}: {}", who, mismatch.cause());
+    finding.advice = mismatch.remedy();
+  } else if (end) {
+    if (etcd.setup && cause != EndCause::kOther)
+      finding.advice = AdviseOnEndIn(*etcd.setup, *end, etcd.name);
     const char* const verb = is_running ? "is running but reports" : "exited with";
     finding.found = fmt::format("{} {} {}", who, verb, DescribeEnd(*end));
   } else if (etcd.is_running.has_value()) {

@@ -7,6 +7,7 @@
 
 #include "exporter/base/finding.h"
 #include "exporter/machine/etcd_end.h"
+#include "exporter/machine/etcd_setup.h"
 #include "exporter/machine/installed.h"
 
 namespace warden::machine {
@@ -18,6 +19,8 @@ struct DownEtcd {
   std::optional<bool> is_running = {};  // nullopt: unknown
   std::string state = {};               // such as "CrashLoopBackOff"; may be empty
   EtcdLog log = {};
+  std::optional<EtcdSetup> setup = {};  // only for a service or static pod of this host
+  WallTime inspected = {};
 };
 
 std::vector<std::string> ClientUrlsOf(const InstalledEtcd& etcd);
@@ -29,7 +32,9 @@ struct DownExplanation {
   std::optional<EtcdEnd> end;  // nullopt: the log has no fatal error
 };
 
-// nullopt: etcd is running, and its log shows no known problem. Pure.
-std::optional<DownExplanation> ExplainDownEtcd(const DownEtcd& etcd);
+// nullopt: etcd is running, and nothing shows a known problem. `listed` is the member's entry in
+// the running cluster, if there is one. Pure.
+std::optional<DownExplanation> ExplainDownEtcd(const DownEtcd& etcd,
+                                               const mvcc::Member* listed = nullptr);
 
 }  // namespace warden::machine

@@ -28,31 +28,8 @@ std::optional<WallTime> TimeOfLine(std::string_view line) {
   return ParseTime(line.substr(0, line.find(' '))).IgnoreError("not every line has a timestamp");
 }
 
-bool IsStartLine(std::string_view line) {
-  return line.starts_with("Starting ") ||
-         Mentions(line, {R"("msg":"Running: ")",
-                         "etcdmain: etcd Version: ", R"("msg":"configuring peer listeners")"});
-}
-
-bool IsReadyLine(std::string_view line) {
-  return Mentions(line, {"ready to serve client requests"});
-}
-
 bool IsGoPanic(std::string_view line) {
   return BeginsWith(line, {"panic: ", "fatal error: "});
-}
-
-// etcd 3.4 writes plain lines by default, and later versions write JSON. Bad flags and a removal
-// end etcd without a fatal log level.
-bool IsFatalLine(std::string_view line) {
-  if (Mentions(line, {"the member has been permanently removed"})) return true;
-  if (Mentions(line, {R"({"level":)"})) {
-    return Mentions(line, {R"("level":"fatal")", R"("level":"panic")",
-                           R"("msg":"failed to verify flags")", R"("msg":"failed to start")"});
-  }
-  return Mentions(line, {" C | ", "\tfatal\t", "\tpanic\t", "error verifying flags"}) ||
-         BeginsWith(line,
-                    {"flag provided but not defined", "invalid value ", "invalid boolean value "});
 }
 
 // A corrupt page can crash bbolt with any runtime error, so only the stack identifies it.
@@ -85,7 +62,53 @@ std::optional<EtcdEnd> FindLastExit(std::span<const std::string> log, bool survi
   return end;
 }
 
+// journalctl writes the offset without a colon.
+std::optional<WallTime> TimeOfJournalLine(std::string_view line) {
+  std::string stamp(line.substr(0, line.find(' ')));
+  if (stamp.size() == std::string_view("2026-01-02T03:04:05+0100").size() && !stamp.ends_with('Z'))
+    stamp.insert(stamp.size() - 2, ":");
+  return TimeOfLine(stamp);
+}
+
+// etcd 3.4 logs rejected connections at the level "info".
+bool IsErrorLine(std::string_view line) {
+  return Mentions(
+      line, {R"("level":"warn")", R"("level":"error")", " W | ", " E | ", "rejected connection"});
+}
+
+// Repetitions of a message differ only in words with digits, such as times, IDs and addresses.
+std::string WithoutNumbers(std::string_view message) {
+  std::string words;
+  for (const std::string_view word : Split(message, ' ')) {
+    if (word.find_first_of("0123456789") == word.npos) words += word;
+  }
+  return words;
+}
+
 }  // namespace
+
+bool IsStartLine(std::string_view line) {
+  return line.starts_with("Starting ") ||
+         Mentions(line, {R"("msg":"Running: ")",
+                         "etcdmain: etcd Version: ", R"("msg":"configuring peer listeners")"});
+}
+
+bool IsReadyLine(std::string_view line) {
+  return Mentions(line, {"ready to serve client requests"});
+}
+
+// etcd 3.4 writes plain lines by default, and later versions write JSON. Bad flags and a removal
+// end etcd without a fatal log level.
+bool IsFatalLine(std::string_view line) {
+  if (Mentions(line, {"the member has been permanently removed"})) return true;
+  if (Mentions(line, {R"({"level":)"})) {
+    return Mentions(line, {R"("level":"fatal")", R"("level":"panic")",
+                           R"("msg":"failed to verify flags")", R"("msg":"failed to start")"});
+  }
+  return Mentions(line, {" C | ", "\tfatal\t", "\tpanic\t", "error verifying flags"}) ||
+         BeginsWith(line,
+                    {"flag provided but not defined", "invalid value ", "invalid boolean value "});
+}
 
 void EtcdEnd::ListFields(RecordFields& fields) {
   fields("cause", Named{cause, EndCauseName, EndCause::kOther});
@@ -107,7 +130,7 @@ std::string MessageOfLine(std::string_view line) {
   line = WithoutLogPrefix(line);
   std::vector<std::string> parts;
   if (const Result<ParsedJson> json = ParseJson(line); json.ok()) {
-    for (const char* field : {"msg", "environment-variable", "error"}) {
+    for (const char* field : {"msg", "environment-variable", "error", "panic"}) {
       if (auto text = FindString(*json, field)) parts.push_back(*std::move(text));
     }
   }
@@ -119,8 +142,8 @@ std::optional<EtcdEnd> FindEtcdEnd(const std::vector<std::string>& log) {
   return FindLastExit(log, /*survives_restart=*/false);
 }
 
-std::optional<EtcdEnd> FindNewEtcdEnd(const EtcdLog& before, const EtcdLog& now) {
-  if (!before.failure.ok()) return std::nullopt;  // old lines would look new
+std::vector<std::string> ListNewLines(const EtcdLog& before, const EtcdLog& now) {
+  if (!before.failure.ok()) return {};  // old lines would look new
   std::multiset<std::string_view> seen(before.lines.begin(), before.lines.end());
   const auto since = before.lines.empty() ? std::nullopt : TimeOfLine(before.lines.back());
   std::vector<std::string> added;
@@ -129,7 +152,11 @@ std::optional<EtcdEnd> FindNewEtcdEnd(const EtcdLog& before, const EtcdLog& now)
     if (const auto time = TimeOfLine(line); time && time < since) continue;
     if (seen.extract(line).empty()) added.push_back(line);
   }
-  return FindLastExit(added, /*survives_restart=*/true);
+  return added;
+}
+
+std::optional<EtcdEnd> FindNewEtcdEnd(const EtcdLog& before, const EtcdLog& now) {
+  return FindLastExit(ListNewLines(before, now), /*survives_restart=*/true);
 }
 
 std::optional<EtcdEnd> FindStartupBlocker(const std::vector<std::string>& log) {
@@ -147,6 +174,38 @@ std::optional<EtcdEnd> FindStartupBlocker(const std::vector<std::string>& log) {
     }
   }
   return blocker;
+}
+
+std::vector<std::string> KeepRecentLines(const std::vector<std::string>& log, WallTime now) {
+  constexpr Seconds kRecentTime{300};
+  constexpr std::size_t kRecentLines = 200;
+  std::vector<std::string> recent;
+  for (std::size_t i = 0; i < log.size(); ++i) {
+    const std::optional<WallTime> time = TimeOfJournalLine(log[i]);
+    if (time ? now - *time <= kRecentTime : log.size() - i <= kRecentLines)
+      recent.push_back(log[i]);
+  }
+  return recent;
+}
+
+std::vector<std::string> ListCurrentErrors(const std::vector<std::string>& log) {
+  constexpr std::size_t kErrorsMax = 3;
+  std::vector<std::string> errors;
+  std::vector<std::string> others;
+  std::set<std::string> seen;
+  for (auto each = log.rbegin(); each != log.rend(); ++each) {
+    const std::string_view line = WithoutLogPrefix(*each);
+    if (IsStartLine(line) || IsReadyLine(line)) break;
+    if (!IsErrorLine(line)) continue;
+    std::string message = ToSingleLine(MessageOfLine(line), 300);
+    if (!seen.insert(WithoutNumbers(message)).second) continue;
+    // Timeouts are the most frequent errors, and follow from any of the others.
+    const bool is_about_peers = Mentions(line, {"rafthttp", "rejected connection"});
+    (is_about_peers ? errors : others).push_back(std::move(message));
+  }
+  errors.insert(errors.end(), others.begin(), others.end());
+  errors.resize(std::min(errors.size(), kErrorsMax));
+  return errors;
 }
 
 std::string DescribeEnd(const EtcdEnd& end) {

@@ -26,8 +26,22 @@ std::optional<EtcdEnd> FindEtcdEnd(const std::vector<std::string>& log);
 // then became ready, so this also works in a restart loop.
 std::optional<EtcdEnd> FindNewEtcdEnd(const EtcdLog& before, const EtcdLog& now);
 
+// The lines that were logged after `before` was read.
+std::vector<std::string> ListNewLines(const EtcdLog& before, const EtcdLog& now);
+
 // Finds a known error that leaves etcd running, but keeps it from serving clients.
 std::optional<EtcdEnd> FindStartupBlocker(const std::vector<std::string>& log);
+
+// The lines of the last few minutes. Without timestamps, the last few lines.
+std::vector<std::string> KeepRecentLines(const std::vector<std::string>& log, WallTime now);
+
+// Up to three different warnings and errors since etcd last started. Those about peers come first.
+std::vector<std::string> ListCurrentErrors(const std::vector<std::string>& log);
+
+// These take a line without its prefix.
+bool IsStartLine(std::string_view line);
+bool IsReadyLine(std::string_view line);
+bool IsFatalLine(std::string_view line);
 
 // The quoted message, and its meaning if it is known.
 std::string DescribeEnd(const EtcdEnd& end);

@@ -14,6 +14,14 @@ bool HasAny(const std::vector<std::string>& urls, const std::vector<std::string>
   return std::ranges::find_first_of(urls, wanted) != urls.end();
 }
 
+bool IsMisconfigured(const MemberFacts& member) {
+  return HasEffect(member.mismatches, machine::Mismatch::Effect::kOutage);
+}
+
+bool IsLastExitExplained(const MemberFacts& member) {
+  return HasEffect(member.mismatches, machine::Mismatch::Effect::kLastExit);
+}
+
 class Assigner {
  public:
   Assigner(const ClusterSurvey& survey, const DecisionOptions& options, Decision& decision)
@@ -26,7 +34,7 @@ class Assigner {
       if (!AddObstaclesOf(i) && !RefuseStart(i)) decision_.to_start.push_back(i);
     }
     Indexes running = decision_.With({Condition::kNotWorking});
-    std::erase_if(running, [&](std::size_t i) { return IsCutOff(i); });
+    std::erase_if(running, [&](std::size_t i) { return IsCutOff(i) || IsMisconfigured(all_[i]); });
     const std::size_t able = CountVoters(running) + CountVoters(decision_.to_start);
     const bool gets_quorum = has_quorum || (!decision_.to_start.empty() && able >= group.quorum);
     if (!gets_quorum) decision_.to_start.clear();
@@ -57,7 +65,7 @@ class Assigner {
       const bool is_known = condition != Condition::kUnknown || options_.has_restore_source;
       if (member.host_facts && member.host_facts->missing_mount.empty() && is_known) {
         decision_.to_restore.push_back(i);
-        if (!RefusePortConflict(i)) RefuseIfCutOff(i);
+        if (!RefusePortConflict(i) && !RefuseNewCluster(i)) RefuseIfCutOff(i);
         continue;
       }
       // etcd lists a member without a name until its first start.
@@ -103,6 +111,25 @@ class Assigner {
     const std::optional<HostFacts>& host_facts = all_[i].host_facts;
     return host_facts && !host_facts->port_conflict.ok() &&
            RefuseAll(i, {host_facts->port_conflict});
+  }
+
+  bool RefuseMisconfigured(std::size_t i) {
+    std::vector<Status> problems;
+    for (const machine::Mismatch& each : all_[i].mismatches) {
+      if (each.effect == machine::Mismatch::Effect::kOutage) problems.push_back(each.problem);
+    }
+    return RefuseAll(i, problems);
+  }
+
+  // Fixing a mismatch may end the outage, so only the operator can choose to replace data first.
+  bool RefuseNewCluster(std::size_t i) {
+    if (!options_.has_chosen() && RefuseMisconfigured(i)) return true;
+    std::vector<Status> problems;
+    for (const machine::Mismatch& each : all_[i].mismatches) {
+      if (each.prevents_new_cluster)
+        problems.push_back(each.problem.WithContext("it could not join the new cluster"));
+    }
+    return RefuseAll(i, problems);
   }
 
   static Remedy AdviseOnUnreached(const MemberFacts& member, bool has_quorum) {
@@ -151,6 +178,7 @@ class Assigner {
     Indexes moved;
     for (const DataCopy* voter : group.voters) {
       const std::size_t i = voter->member.value();
+      if (IsMisconfigured(all_[i])) continue;  // changing its settings back needs no rebuild
       const Member* listed = FindIn(group.list, all_[i].member);
       if (listed != nullptr && !SharePeerUrl(*listed, all_[i].host_facts.value().member))
         moved.push_back(i);
@@ -179,7 +207,7 @@ class Assigner {
   }
 
   bool AddObstaclesOf(std::size_t i) {
-    if (RefusePortConflict(i)) return true;
+    if (RefusePortConflict(i) || RefuseMisconfigured(i)) return true;
     if (decision_.members[i].condition != Condition::kWorking && RefuseIfCutOff(i)) return true;
     return RefuseAll(i, all_[i].view.obstacles);
   }
@@ -194,6 +222,7 @@ class Assigner {
     if (!host_facts.has_failed_start || is_set_back) return false;
     // Only another start shows whether the operator has fixed the host or the settings.
     if (host_facts.end && NeedsOperator(host_facts.end->cause)) return false;
+    if (IsLastExitExplained(member)) return false;
     const Remedy otherwise =
         all_.size() == 1
             ? Remedy(", or rebuild it with ", {"recover", {"--from-member", member.Label()}})
@@ -262,22 +291,36 @@ class Assigner {
       if (survey_.LiveOf(all_[i]) == nullptr) silent.push_back(i);
     }
     const LiveMember* live = survey_.LiveOf(member);
-    const bool others_answer =
-        silent.size() < decision_.With({Condition::kWorking, Condition::kNotWorking}).size();
+    const machine::EtcdSetup& setup = member.host_facts.value().setup;
     if (!cut.empty()) {
       Refuse(member.Label() + " is running with intact data, but cannot reach the peer URL of " +
                  survey_.LabelsOf(cut),
              "check the network and the firewall");
+    } else if (setup.end && NeedsOperator(setup.end->cause)) {
+      Refuse(
+          member.Label() + " is running with intact data, but reports " + DescribeEnd(*setup.end),
+          AdviseOnEnd(setup.end->cause, member.Label()));
     } else if (live == nullptr) {
-      Refuse(member.Label() + " is running with intact data, but is not responding: " +
-                 member.view.failure.message(),
-             others_answer ? "etcd may be hung; check its log and restart it"
-                           : "check the etcd logs, certificates and credentials");
+      RefuseUnresponsive(member);
     } else if (silent.empty() && live->fault.ok()) {
       Refuse("it is unknown whether " + member.Label() + " is healthy", "run the command again");
     } else if (silent.empty()) {
       RefuseFault(own);
     }
+  }
+
+  void RefuseUnresponsive(const MemberFacts& member) {
+    const machine::EtcdSetup& setup = member.host_facts.value().setup;
+    const std::string state =
+        member.Label() + " is running with intact data, but is not responding";
+    // The findings have systemd's reason.
+    if (IsLastExitExplained(member))
+      return Refuse(state + " after a restart", "fix the cause of its last exit, shown above");
+    const std::string failure = member.view.failure.message();
+    Refuse(
+        state + (failure.empty() ? "" : " (" + failure + ")") + ": " + DescribeUnknownCause(setup),
+        setup.log_command.empty() ? "read its etcd log"
+                                  : "see `" + setup.log_command + "` on its host");
   }
 
   // All members report an alarm of the cluster, and one line is enough.
@@ -303,7 +346,8 @@ class Assigner {
   // A member that only waits for a quorum needs no explanation.
   void ExplainRunning(bool should_work) {
     for (const std::size_t i : decision_.With({Condition::kNotWorking})) {
-      if ((should_work || IsCutOff(i)) && !HasMismatch()) Explain(i);
+      const bool has_own_cause = IsCutOff(i) || IsMisconfigured(all_[i]);
+      if ((should_work || has_own_cause) && !HasMismatch()) Explain(i);
     }
     for (const std::size_t i : decision_.With({Condition::kWorking})) {
       if (!HasMismatch()) RefuseFault(i);

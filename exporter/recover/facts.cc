@@ -146,6 +146,8 @@ void HostFacts::ListFields(RecordFields& fields) {
   fields("configured_peer_urls", configured_peer_urls);
   fields("unchecked", unchecked);
   fields("port_conflict", port_conflict, Presence::kAdded);
+  // The agent can be another version, and a recovery must not depend on these facts.
+  fields.Lenient("setup", setup, Presence::kAdded);
 }
 
 void LiveMember::ListFields(RecordFields& fields) {

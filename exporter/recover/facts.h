@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "exporter/base/record.h"
-#include "exporter/machine/etcd_end.h"
+#include "exporter/machine/etcd_setup.h"
 #include "exporter/mvcc/cluster_state.h"
 #include "exporter/mvcc/history_summary.h"
 #include "exporter/recover/journal.h"
@@ -114,6 +114,7 @@ struct HostFacts {
   std::vector<std::string> configured_peer_urls;
   std::vector<Status> unchecked;  // what could not be read
   Status port_conflict = {};      // this etcd and another one on its host need the same port
+  machine::EtcdSetup setup = {};  // empty from an older agent
 
   void ListFields(RecordFields& fields);
 };

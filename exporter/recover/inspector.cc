@@ -5,6 +5,7 @@
 #include "exporter/datadir/data_directory.h"
 #include "exporter/datadir/startup_check.h"
 #include "exporter/etcd/scan_time.h"
+#include "exporter/machine/mismatches.h"
 #include "exporter/machine/supervised_node.h"
 #include "exporter/recover/database.h"
 #include "exporter/recover/readiness.h"
@@ -48,11 +49,23 @@ HostFacts HostInspector::Inspect(const Member& listed, const etcd::ClusterOption
   HostFacts facts = InspectHost(etcd_, own, reader_, env_);
   const Members& known = facts.data.members;
   const auto itself = std::ranges::find(known, facts.data.member_id, &Member::id);
-  AdoptPeerUrls(itself == known.end() ? listed : *itself, env_, etcd_);
-  facts.member = MemberOf(etcd_);
   // Only the files of a member that does not work have been read with their log.
-  if (facts.data.state != DataState::kIntact || !facts.data.history.log) return facts;
-  facts.end = machine::FindEtcdEnd(machine::ReadEtcdLog(env_.files, etcd_).lines);
+  const bool is_intact = facts.data.state == DataState::kIntact;
+  const bool works = is_intact && !facts.data.history.log;
+  // A working member without writes may have been started on the wrong directory.
+  const bool needs_log = !works || !facts.data.history.has_writes();
+  const machine::EtcdLog log = needs_log ? ReadEtcdLog(env_.files, etcd_) : machine::EtcdLog();
+  facts.setup = ReadEtcdSetup(etcd_, facts.version, log, facts.is_running, env_);
+
+  const Member& stored = itself == known.end() ? listed : *itself;
+  // A cluster that is rebuilt with URLs at which etcd no longer listens would never form.
+  const bool is_reconfigured = !etcd_.peer_urls.empty() &&
+                               ListensForPeersAt(facts.setup, etcd_.peer_urls) &&
+                               !ListensForPeersAt(facts.setup, stored.peer_urls);
+  if (!is_reconfigured) AdoptPeerUrls(stored, env_, etcd_);
+  facts.member = MemberOf(etcd_);
+  if (!is_intact || works) return facts;
+  facts.end = machine::FindEtcdEnd(log.lines);
   const auto failed_at = IfPresent(env_.files.ReadAll(failed_start_file_, 100));
   if (!failed_at.ok()) facts.unchecked.push_back(failed_at.error());
   facts.has_failed_start = failed_at.ok() && *failed_at == DescribeLogEnd();
@@ -118,6 +131,10 @@ Result<StartResult> HostInspector::CheckStart(bool is_late) {
   if (!log_before_start_) log_before_start_ = log;  // this agent did not start etcd
   // In a restart loop, the next etcd may already be running.
   StartResult result{.end = machine::FindNewEtcdEnd(*log_before_start_, log)};
+  // etcd logs no error if systemd or the kernel ends it.
+  const auto killed = machine::FindServiceExit(ListNewLines(*log_before_start_, log));
+  if (killed && killed->reason != machine::ServiceExit::Reason::kNotExecuted)
+    result.end = machine::EtcdEnd{.message = killed->message};
   result.has_ended = has_exited || result.end.has_value();
   if (is_late && !result.has_ended) {
     WARDEN_ASSIGN_OR_RETURN(const bool is_running, IsRunning(env_.files, etcd_));

@@ -9,6 +9,7 @@
 
 #include "exporter/backup/lineage.h"
 #include "exporter/diagnosis/data_loss.h"
+#include "exporter/machine/mismatches.h"
 #include "exporter/recover/facts.h"
 #include "exporter/recover/salvage_result.h"
 
@@ -70,6 +71,7 @@ struct MemberFacts {
   bool differs = false;  // it is stopped, and its hash differs from the working members'
   SalvageAttempts salvage = {};
   std::optional<Readiness> readiness = {};
+  machine::Mismatches mismatches = {};  // see host_comparison.h
 
   std::string Label() const;
   bool IsCalled(const std::string& typed) const;  // matches the name or the ID

@@ -8,6 +8,7 @@
 #include "exporter/base/text.h"
 #include "exporter/machine/peer_checks.h"
 #include "exporter/recover/database.h"
+#include "exporter/recover/host_comparison.h"
 #include "exporter/recover/look.h"
 #include "exporter/recover/progress_of_restore.h"
 #include "exporter/recover/stored.h"
@@ -404,6 +405,7 @@ class Surveyor {
       survey_.own_view = QueryCluster(etcd::OptionsOf(options_.cluster), env_.clock, env_.stop);
     }
     survey_.now = env_.clock.Now();
+    CompareHosts(survey_, options_.ignored);
     if (options_.has_restore_source()) return {};
     WARDEN_RETURN_IF_ERROR(CompareRunning(reached));
     return CompareStopped(reached);

@@ -1,6 +1,7 @@
 // Recoveries that depend on the hosts: no SSH, a dead host, a port conflict and a restart loop.
 #include <gtest/gtest.h>
 
+#include "exporter/recover/host_comparison.h"
 #include "exporter/recover/manual_restore.h"
 #include "tests/unit/recover/world.h"
 #include "tests/unit/support/has_parts.h"
@@ -55,6 +56,57 @@ TEST_F(HostsTest, ADeadHostCanBeRemovedWhileThereIsAQuorum) {
   world_.members[2].damage = Damage::kOffline;
   EXPECT_TRUE(testing::HasParts(TextOf(Recover(world_, Observe(world_)).proposal),
                                 {"member remove c", "member replace c"}));
+}
+
+TEST_F(HostsTest, NoDataIsReplacedWhileAMismatchExplainsTheOutage) {
+  for (const std::size_t lost : {std::size_t{1}, std::size_t{2}}) {
+    for (std::size_t i = 0; i < lost; ++i) world_.members[i].damage = Damage::kErased;
+    ClusterSurvey survey = Observe(world_);
+    survey.members[0].host_facts.value().setup.other_data_dir = "/var/lib/etcd";
+    CompareHosts(survey, {});
+    const Proposal proposal = Recover(world_, survey).proposal;
+    EXPECT_LT(Decide(survey, {}).strategy, Strategy::kReplace);
+    EXPECT_TRUE(testing::HasParts(TextOf(proposal), {"/var/lib/etcd"}));
+    EXPECT_EQ(Decide(survey, {.has_restore_source = true}).strategy, Strategy::kRestore);
+    CompareHosts(survey, {"flags"});
+    EXPECT_GE(Decide(survey, {}).strategy, Strategy::kReplace);
+  }
+}
+
+TEST_F(HostsTest, AChosenRebuildIsRefusedIfItCannotFormACluster) {
+  ClusterSurvey survey = Observe(world_);
+  survey.members[1].host_facts.value().setup.key_errors = {Refusal("the key is missing")};
+  CompareHosts(survey, {});
+  EXPECT_EQ(Decide(survey, {.from_member = "a"}).strategy, Strategy::kNone);
+  EXPECT_EQ(Decide(survey, {}).to_start, (Indexes{0, 2}));
+}
+
+TEST_F(HostsTest, AMemberThatRunsWithoutRespondingGetsNoGuess) {
+  world_.members[0].works = world_.members[1].works = true;
+  ClusterSurvey survey = Observe(world_);
+  MemberFacts& member = survey.members[2];
+  member.host_facts.value().is_running = true;
+  member.host_facts.value().setup.errors = {"an error"};
+  for (MemberFacts& each : survey.members) {
+    member.view.listening.push_back(each.member.peer_urls.front());
+    for (LiveMember& live : each.view.members) live.answers = live.works;
+  }
+  EXPECT_TRUE(testing::HasParts(TextOf(Recover(world_, survey).proposal),
+                                {"the cause is unknown", "[an error]"}));
+}
+
+TEST_F(HostsTest, TheFactsOfAnAgentOfAnotherVersionAreAccepted) {
+  HostFacts facts = Observe(world_).members[0].host_facts.value();
+  facts.setup.service_exit = machine::ServiceExit{.message = "timed out"};
+  const auto read = [](const Json& json) {
+    return ReadRecord<HostFacts>(*ParseJson(DumpJson(json)));
+  };
+  Json json = WriteRecord(facts);
+  EXPECT_TRUE(read(json)->setup.service_exit);
+  json["setup"] = {{"settings", 1}};
+  EXPECT_TRUE(read(json).ok());
+  json.erase("setup");
+  EXPECT_TRUE(read(json).ok());
 }
 
 TEST_F(HostsTest, NothingIsRestoredIntoAnEtcdWithAPortConflict) {

@@ -1,0 +1,72 @@
+// What one host knows about its etcd: the settings, certificates, binary, stored membership and
+// recent log. mismatches.h compares these facts. They travel between hosts, so they contain no
+// private key, and only the settings that are compared.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "exporter/base/env.h"
+#include "exporter/base/record.h"
+#include "exporter/machine/etcd_end.h"
+#include "exporter/machine/installed.h"
+#include "exporter/machine/service_exit.h"
+#include "exporter/machine/setting.h"
+#include "exporter/mvcc/cluster_state.h"
+
+namespace warden::machine {
+
+// What a data directory says about its member. Fields that cannot be read stay empty.
+struct StoredMember {
+  std::uint64_t id = 0;
+  std::uint64_t cluster_id = 0;
+  mvcc::MemberList members = {};
+  std::string cluster_version = {};
+  bool is_downgrading = false;
+  bool has_keys = false;
+
+  std::vector<std::string> PeerUrls() const;
+  void ListFields(RecordFields& fields);
+};
+
+struct EtcdSetup {
+  std::string source = {};  // as in InstalledEtcd
+  bool is_in_container = false;
+  // By flag. Empty if a distribution or a container's start script computes the settings.
+  std::map<std::string, Setting> settings = {};
+  std::map<std::string, std::string> certificates = {};  // PEM, by the flag that specifies the file
+  std::vector<Status> key_errors = {};                   // key pairs that etcd cannot load
+  // Whether the host has each IP address that occurs in the URLs.
+  std::map<std::string, bool> addresses = {};
+  std::string binary = {};   // a path or an image
+  std::string version = {};  // of the binary
+  StoredMember stored = {};
+  // Set if the configured directory is empty, but the member's files are in this one.
+  std::string other_data_dir = {};
+  std::string other_wal_dir = {};
+
+  // The rest is read only for an unhealthy member.
+  std::optional<EtcdEnd> end = {};  // why etcd exited, or why it cannot finish starting
+  Status outdated_end = {};         // set if the cause of `end` is gone, and says what has changed
+  std::optional<ServiceExit> service_exit = {};
+  std::vector<std::string> errors = {};  // recent messages of a running etcd
+  std::string last_line = {};
+  std::string log_command = {};
+
+  // Returns an empty value if the flag is not set.
+  Setting Get(const std::string& flag) const;
+  std::vector<std::string> GetList(const std::string& flag) const;
+  void ListFields(RecordFields& fields);
+};
+
+// The flags whose URLs etcd binds to.
+const std::vector<std::string>& ListenFlags();
+
+// Changes nothing, and leaves out what it cannot read. `log` is empty for a healthy member.
+EtcdSetup ReadEtcdSetup(const InstalledEtcd& etcd, const std::string& version, const EtcdLog& log,
+                        bool is_running, const Env& env);
+
+}  // namespace warden::machine

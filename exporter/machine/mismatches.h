@@ -1,0 +1,54 @@
+// Compares the hosts' settings, certificates and binaries with each other and with the members'
+// data. Most outages leave the data intact, and are fixed by undoing such a mismatch. `recover`
+// compares all hosts, and `status` and `doctor` the one they run on. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "exporter/machine/etcd_setup.h"
+
+namespace warden::machine {
+
+struct ComparedMember {
+  std::string name;
+  const EtcdSetup& setup;
+  // As in the newest member list, which a stopped member's own database may lack.
+  std::vector<std::string> peer_urls = {};
+  bool has_peers = true;
+  bool is_running = false;
+  bool works = false;
+  bool accepts_peers = false;  // another host has connected to one of `peer_urls`
+};
+
+struct Mismatch {
+  enum class Effect : std::uint8_t {
+    kPossible,  // the member is healthy for now, or the evidence is incomplete
+    kLastExit,  // it concerns etcd's last exit, and only a new start shows whether it still applies
+    kOutage,    // the member cannot work until it is fixed
+  };
+
+  Status problem;  // has the file, the setting and both values
+  Effect effect = Effect::kPossible;
+  std::string check = {};             // the name for --ignore; see preflight.h
+  bool prevents_new_cluster = false;  // a rebuild or restore on these hosts would fail too
+};
+using Mismatches = std::vector<Mismatch>;
+
+// Returns the mismatches of each member, in the order of `members`. A missing fact is never one.
+std::vector<Mismatches> FindMismatches(const std::vector<ComparedMember>& members, WallTime now);
+
+bool HasEffect(const Mismatches& mismatches, Mismatch::Effect effect);
+
+// Whether etcd listens for peers at the scheme and port of one of the URLs, and at its address as
+// far as that can be told.
+bool ListensForPeersAt(const EtcdSetup& setup, const std::vector<std::string>& urls);
+
+// For a running member that nothing explains: "the cause is unknown; its log reports [...]".
+std::string DescribeUnknownCause(const EtcdSetup& setup);
+
+// The advice for `end`, with the settings file if the cause is in the settings.
+Remedy AdviseOnEndIn(const EtcdSetup& setup, const EtcdEnd& end, const std::string& member);
+
+}  // namespace warden::machine

@@ -1,0 +1,13 @@
+// Checks the error with which etcd exited against the present, so that an old log line is not
+// stated as a current fact.
+#pragma once
+
+#include "exporter/machine/etcd_setup.h"
+
+namespace warden::machine {
+
+// Returns the error and what has changed since, if its cause is known to be gone. Returns OK if the
+// cause is still there or cannot be checked.
+Status DescribeOutdatedEnd(const InstalledEtcd& etcd, const EtcdSetup& setup, const Env& env);
+
+}  // namespace warden::machine

@@ -1,0 +1,87 @@
+#include "exporter/recover/host_comparison.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace warden::recover {
+namespace {
+
+using MismatchEffect = machine::Mismatch::Effect;
+
+// A stopped member may have missed a `member update`, so its own list can be outdated.
+Members FindNewestListWith(const ClusterSurvey& survey, const MemberFacts& member) {
+  const mvcc::HistorySummary& own = member.host_facts.value().data.history;
+  Members newest;
+  std::uint64_t newest_index = 0;
+  for (const MemberFacts& each : survey.members) {
+    if (!each.host_facts) continue;
+    const MemberData& data = each.host_facts->data;
+    if (own.cluster_id && own.cluster_id != data.history.cluster_id) continue;
+    if (FindIn(data.members, member.member) == nullptr) continue;
+    if (survey.Works(each)) return data.members;
+    const std::uint64_t index = data.history.applied_index.value_or(0);
+    if (!newest.empty() && index <= newest_index) continue;
+    newest = data.members;
+    newest_index = index;
+  }
+  return newest;
+}
+
+machine::ComparedMember ToComparedMember(const ClusterSurvey& survey, const MemberFacts& member) {
+  const HostFacts& host = member.host_facts.value();
+  const Members list = FindNewestListWith(survey, member);
+  const Member* listed = FindIn(list, member.member);
+  // Without any list, a restore would use the host's own URLs.
+  const std::vector<std::string>& urls = (listed == nullptr ? host.member : *listed).peer_urls;
+  const auto connects = [&](const MemberFacts& each) {
+    return &each != &member && std::ranges::find_first_of(urls, each.view.listening) != urls.end();
+  };
+  return {.name = member.Label(),
+          .setup = host.setup,
+          .peer_urls = urls,
+          .has_peers = (list.empty() ? survey.members.size() : list.size()) > 1,
+          .is_running = host.is_running,
+          .works = survey.Works(member),
+          .accepts_peers = std::ranges::any_of(survey.members, connects)};
+}
+
+}  // namespace
+
+void CompareHosts(ClusterSurvey& survey, const std::vector<std::string>& ignored) {
+  std::vector<MemberFacts*> inspected;
+  std::vector<machine::ComparedMember> compared;
+  for (MemberFacts& member : survey.members) {
+    if (!member.host_facts) continue;
+    inspected.push_back(&member);
+    compared.push_back(ToComparedMember(survey, member));
+  }
+  std::vector<machine::Mismatches> found = machine::FindMismatches(compared, survey.now);
+  for (std::size_t i = 0; i < inspected.size(); ++i) {
+    for (machine::Mismatch& each : found[i]) {
+      if (std::ranges::count(ignored, each.check) == 0) continue;
+      each.effect = MismatchEffect::kPossible;
+      each.prevents_new_cluster = false;
+    }
+    inspected[i]->mismatches = std::move(found[i]);
+  }
+}
+
+std::vector<Status> ListHostFindings(const MemberFacts& member, bool is_started) {
+  std::vector<Status> findings;
+  for (const machine::Mismatch& each : member.mismatches) {
+    if (each.effect != MismatchEffect::kOutage) findings.push_back(each.problem);
+  }
+  const HostFacts& host = member.host_facts.value();
+  if (!is_started || !host.end || HasEffect(member.mismatches, MismatchEffect::kLastExit))
+    return findings;
+  // Only a start shows whether the cause has been fixed since, so the plan still tries one.
+  Remedy advice;
+  if (NeedsOperator(host.end->cause)) {
+    advice = Remedy("unless this is fixed, the start will fail: ")
+                 .Then(AdviseOnEndIn(host.setup, *host.end, member.Label()));
+  }
+  findings.push_back(Refusal("etcd last exited with " + DescribeEnd(*host.end), advice));
+  return findings;
+}
+
+}  // namespace warden::recover

@@ -1,0 +1,18 @@
+// Applies machine/mismatches.h to the surveyed hosts. Does no I/O.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "exporter/recover/situation.h"
+
+namespace warden::recover {
+
+// Sets each member's `mismatches`. Those of the `ignored` checks no longer block anything.
+void CompareHosts(ClusterSurvey& survey, const std::vector<std::string>& ignored);
+
+// What the operator should know about a member's host: the mismatches that are not obstacles, and
+// the last exit of an etcd that the plan starts.
+std::vector<Status> ListHostFindings(const MemberFacts& member, bool is_started);
+
+}  // namespace warden::recover
