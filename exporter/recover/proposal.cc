@@ -10,6 +10,7 @@
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/recover/host_comparison.h"
 #include "exporter/recover/salvage_notes.h"
 #include "exporter/upkeep/guard.h"
 
@@ -120,19 +121,12 @@ void AddFindings(const ClusterSurvey& survey, const Decision& decision, Proposal
       add({name + " is marked as gone but is still a member; ",
            {"member remove", {name}},
            " removes it"});
-    } else if (condition == Condition::kWorking) {
+    } else if (condition == Condition::kWorking && member.mismatches.empty()) {
       add_failure(name, CheckListedAddress(member, survey.LiveOf(member)->member));
     }
     if (!member.host_facts) continue;
-    // Only a start shows whether the cause has been fixed since, so the plan still tries one.
-    const std::optional<machine::EtcdEnd>& end = member.host_facts->end;
-    if (end && std::ranges::count(decision.to_start, i) > 0) {
-      const Remedy advice = NeedsOperator(end->cause)
-                                ? Remedy("unless this is fixed, the start will fail: ")
-                                      .Then(AdviseOnEnd(end->cause, name))
-                                : Remedy();
-      add_failure(name + ": etcd last exited with ", Refusal(DescribeEnd(*end), advice));
-    }
+    const bool is_started = std::ranges::count(decision.to_start, i) > 0;
+    for (const Status& each : ListHostFindings(member, is_started)) add_failure(name + ": ", each);
     for (const Status& each : member.host_facts->unchecked)
       add_failure(name + ": not checked: ", each);
   }
