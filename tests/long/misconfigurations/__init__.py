@@ -1,0 +1,1 @@
+"""Changes of settings, certificates, binaries and units. See README.md."""
