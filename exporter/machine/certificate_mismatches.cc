@@ -51,15 +51,15 @@ void AddOwnCertificateErrors(const ComparedMember& member, WallTime now, Mismatc
     found.push_back(CertificateMismatch(member, error));
     found.back().prevents_new_cluster = true;
   }
-  // The preflight and the expiry alerts cover a member that still works.
-  if (member.works) return;
   for (const std::string flag : {kPeerCertFlag, "cert-file"}) {
     const bool is_peer = flag == kPeerCertFlag;
     const Certificates chain = ParseSetupFile(setup, flag);
     if (chain.empty() || (is_peer && !member.has_peers)) continue;
     const auto followed = FollowChain(chain.front(), chain, {}, now);
-    std::string why =
-        followed && followed->fault == ChainFault::kExpired ? "it " + followed->why : "";
+    const bool has_expired = followed && followed->fault == ChainFault::kExpired;
+    // The preflight and the expiry alerts cover a healthy member.
+    if (has_expired && member.works) continue;
+    std::string why = has_expired ? "it " + followed->why : "";
     // A member presents its peer certificate as a client too.
     if (why.empty() && is_peer && setup.certificates.contains(kPeerCaFlag) &&
         setup.Get("peer-client-cert-file").value.empty()) {

@@ -166,7 +166,8 @@ void CompareVersions(const ComparedMember& member, const std::vector<ComparedMem
   const std::optional<int> binary = MinorOfVersion(setup.version);
   const std::optional<int> data = MinorOfVersion(setup.stored.cluster_version);
   if (!binary || !data || setup.stored.is_downgrading) return;
-  if (*binary == *data || *binary == *data + 1) return;
+  // A new cluster has version 3.0 until all of its members have reported theirs.
+  if (*data == 0 || *binary == *data || *binary == *data + 1) return;
   bool is_far_ahead = false;
   for (const ComparedMember& other : all) {
     // If the binary fits the working cluster, this member's data is what is outdated.

@@ -40,9 +40,13 @@ class Assigner {
     if (!gets_quorum) decision_.to_start.clear();
     if (gets_quorum || !RefuseIfMoved(group))
       ExplainRunning(has_quorum || (!gets_quorum && able >= group.quorum));
+    // Members that were started on the wrong directory can form a cluster that must not be kept.
+    const bool is_right_cluster =
+        std::ranges::none_of(decision_.With({Condition::kWorking}),
+                             [&](std::size_t i) { return IsMisconfigured(all_[i]); });
     for (const std::size_t i : decision_.With({Condition::kUnknown, Condition::kLost})) {
       if (decision_.members[i].condition == Condition::kUnknown || !all_[i].host_facts) {
-        RefuseUnknown(i, AdviseOnUnreached(all_[i], gets_quorum));
+        RefuseUnknown(i, AdviseOnUnreached(all_[i], gets_quorum && is_right_cluster));
       } else if (gets_quorum && !AddObstaclesOf(i) && !RefuseReplacement(i)) {
         decision_.to_replace.push_back(i);
       }

@@ -138,6 +138,8 @@ TEST_F(MismatchesTest, OnlyTheSameAndTheNextMinorVersionFitTheData) {
   EXPECT_TRUE(HasParts(OnlyOf(0).problem.message(), {"3.7.1", "/usr/bin/etcd", "3.5", "3.6"}));
   EXPECT_TRUE(OnlyOf(0).prevents_new_cluster);
 
+  setups_[1].stored.cluster_version = "3.0.0";  // as in a cluster that has just formed
+  EXPECT_TRUE(Of(1).empty());
   setups_[0].version = "3.4.1";
   setups_[0].stored.is_downgrading = true;
   EXPECT_TRUE(Of(0).empty());
