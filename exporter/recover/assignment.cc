@@ -130,8 +130,11 @@ class Assigner {
     if (!options_.has_chosen() && RefuseMisconfigured(i)) return true;
     std::vector<Status> problems;
     for (const machine::Mismatch& each : all_[i].mismatches) {
-      if (each.prevents_new_cluster)
+      if (each.prevents_new_cluster) {
         problems.push_back(each.problem.WithContext("it could not join the new cluster"));
+      } else if (each.effect == machine::Mismatch::Effect::kOutage) {
+        decision_.reasons.push_back(all_[i].Label() + ": " + each.problem.cause() + ".");
+      }
     }
     return RefuseAll(i, problems);
   }
