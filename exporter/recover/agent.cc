@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 #include "exporter/backup/manifest.h"
@@ -431,7 +432,14 @@ class Agent {
 Status ServeAgent(const std::string& version, const std::stop_token& stop) {
   Channel channel = Channel::OfStandardStreams();
   remote::Link link(channel, remote::kSilenceMax);
-  Agent agent(link, stop);
+  std::stop_source steps;
+  const std::stop_callback on_signal(stop, [&] { steps.request_stop(); });
+  const std::stop_callback on_interrupt(link.interrupt(), [&] { steps.request_stop(); });
+  // A step that waits does not read from the link.
+  const std::jthread listener([&](const std::stop_token& end) {
+    for (; !end.stop_requested(); Pause(remote::kInterruptPoll, end)) link.Poll();
+  });
+  Agent agent(link, steps.get_token());
   return ServeLink(link, version, stop, [&](const ParsedJson& head) -> Result<Json> {
     WARDEN_ASSIGN_OR_RETURN(const AgentRequest request, ReadRecord<AgentRequest>(head));
     return agent.Run(request);

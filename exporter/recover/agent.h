@@ -9,9 +9,9 @@
 namespace warden::recover {
 
 // Serves requests on standard input until it is closed or the peer goes silent. A step that has
-// started is always finished. The journal and the files of an unfinished restore stay in
-// /var/lib/etcd-warden-recover or, for a pod or container, in .etcd-warden on the member's volume.
-// Scratch files are removed.
+// started is finished even then; only the operator's interrupt ends its waits. The journal and the
+// files of an unfinished restore stay in /var/lib/etcd-warden-recover or, for a pod or container,
+// in .etcd-warden on the member's volume. Scratch files are removed.
 Status ServeAgent(const std::string& version, const std::stop_token& stop);
 
 }  // namespace warden::recover

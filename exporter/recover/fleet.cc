@@ -106,6 +106,7 @@ Status AgentPool::Connect(std::size_t index) {
   const WaitNotice notice = AnnounceWait(index, "connecting and inspecting its data");
   MemberFacts& facts = survey_.members[index];
   WARDEN_ASSIGN_OR_RETURN(auto workload, StartAgent(index));
+  connections_[index]->ForwardInterrupt(env_.stop);
   const AgentRequest identify{
       .step = Step::kIdentify, .member = facts.member, .workload = std::move(workload)};
   WARDEN_ASSIGN_OR_RETURN(const ParsedJson found, Exchange(index, identify, Call()));
@@ -325,6 +326,7 @@ Status AgentPool::ForAll(const Indexes& members, const std::function<Status(std:
   std::vector<std::string> causes;
   std::vector<Remedy> remedies;
   std::ranges::transform(outcomes, std::back_inserter(causes), &Status::cause);
+  causes.erase(std::unique(causes.begin(), causes.end()), causes.end());
   std::ranges::transform(outcomes, std::back_inserter(remedies), &Status::remedy);
   return outcomes.front().WithCause(Join(causes, ". ")).WithRemedy(upkeep::JoinRemedies(remedies));
 }

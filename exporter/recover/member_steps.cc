@@ -145,6 +145,7 @@ Status MemberSteps::Check(const AgentRequest& request) const {
     env.progress.Step(line);
   }
   if (AllOk(report)) return {};
+  if (env.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
   return Refusal("the check failed: " + FirstProblem(report));
 }
 

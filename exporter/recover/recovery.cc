@@ -240,6 +240,8 @@ Status Recovery::CheckReadiness() {
 
 Status Recovery::ProposeNewRecovery() {
   const Status planned = planner_.Run();
+  // A check that was interrupted on a host must not pass for a failed one.
+  if (env_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
   decision_ = planner_.decision();
   if (planned.ok()) plan_ = planner_.plan();
   if (!planned.ok()) decision_.kept = {};

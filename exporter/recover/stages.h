@@ -1,6 +1,6 @@
 // Executes the kRebuild and kRestore strategies, and their undo, on all hosts in lockstep. No host
 // starts a stage (restore/stages.h) until all have finished the previous one, so no new member
-// starts while an old one is running. An interrupt takes effect between stages.
+// starts while an old one is running. An interrupt ends any wait, but never a swap of the data.
 #pragma once
 
 #include <functional>

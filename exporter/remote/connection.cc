@@ -130,6 +130,14 @@ Status Connection::Greet(const OwnProgram& program) {
   return {};
 }
 
+// Not a stop callback: a blocked send would keep the signal thread from handling a second Ctrl-C.
+void Connection::ForwardInterrupt(std::stop_token stop) {
+  interrupter_ = std::jthread([this, stop = std::move(stop)](const std::stop_token& end) {
+    while (!end.stop_requested() && !stop.stop_requested()) Pause(kInterruptPoll, end);
+    if (!end.stop_requested()) link_.SendInterrupt().IgnoreError("the request reports the link");
+  });
+}
+
 Status Connection::Explain(const Status& failure) {
   return link_.is_broken() ? End(failure) : failure;
 }

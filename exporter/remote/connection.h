@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
@@ -51,6 +52,8 @@ class Connection {
   Link& link() { return link_; }
   // The version that the agent has announced.
   const std::string& version() const { return version_; }
+  // Sends the agent an interrupt when `stop` is requested. A lost connection interrupts nothing.
+  void ForwardInterrupt(std::stop_token stop);
   // If the link is broken, ends the connection and returns the cause. Otherwise returns `failure`.
   Status Explain(const Status& failure);
 
@@ -62,6 +65,7 @@ class Connection {
   Link link_;
   std::string version_;
   std::jthread heartbeats_;
+  std::jthread interrupter_;
 };
 
 }  // namespace warden::remote

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t kPieceBytes = 256UL << 10;
 constexpr std::size_t kHeadBytesMax = 4UL << 20;
+constexpr const char* kInterruptField = "interrupt";
 
 }  // namespace
 
@@ -30,18 +31,40 @@ Status Link::SendFailure(const Status& failure) {
                {"status", WriteRecord(failure)}});
 }
 
-Result<Message> Link::ReadMessage() {
+Status Link::SendInterrupt() {
+  has_sent_interrupt_ = true;
+  return Send({{kInterruptField, true}});
+}
+
+// A timeout loses nothing, because the channel keeps an incomplete line.
+Result<ParsedJson> Link::ReadHead(Milliseconds patience) {
+  if (polled_head_) return *std::exchange(polled_head_, std::nullopt);
   while (true) {
-    WARDEN_ASSIGN_OR_RETURN(const std::string line, channel_.ReadLine(kHeadBytesMax, patience_));
+    WARDEN_ASSIGN_OR_RETURN(const std::string line, channel_.ReadLine(kHeadBytesMax, patience));
     const std::size_t mark = line.find(kMark);
     if (mark == std::string::npos) continue;
     WARDEN_ASSIGN_OR_RETURN(ParsedJson head, ParseJson(line.substr(mark + kMark.size())));
-    if (head.empty()) continue;
-    const auto size = static_cast<std::uint64_t>(FindInteger(head, "bytes").value_or(0));
-    if (size > kPieceBytes) return Status(Code::kDataLoss, "a message is too large");
-    WARDEN_ASSIGN_OR_RETURN(std::string payload, channel_.Read(size, patience_));
-    return Message{.head = std::move(head), .payload = std::move(payload)};
+    if (head.contains(kInterruptField)) {
+      interrupt_.request_stop();
+    } else if (!head.empty()) {
+      return head;
+    }
   }
+}
+
+void Link::Poll() {
+  const MutexLock lock(receiving_);
+  Result<ParsedJson> head = ReadHead(Milliseconds(0));
+  if (head.status().code() != Code::kDeadlineExceeded) polled_head_.emplace(std::move(head));
+}
+
+Result<Message> Link::ReadMessage() {
+  const MutexLock lock(receiving_);
+  WARDEN_ASSIGN_OR_RETURN(ParsedJson head, ReadHead(patience_));
+  const auto size = static_cast<std::uint64_t>(FindInteger(head, "bytes").value_or(0));
+  if (size > kPieceBytes) return Status(Code::kDataLoss, "a message is too large");
+  WARDEN_ASSIGN_OR_RETURN(std::string payload, channel_.Read(size, patience_));
+  return Message{.head = std::move(head), .payload = std::move(payload)};
 }
 
 Result<Message> Link::Receive() {
@@ -61,6 +84,7 @@ Result<Message> Link::Receive() {
 Status Link::SendFile(const ReadableFile& file, const std::function<void(std::size_t)>& on_piece) {
   std::string piece(kPieceBytes, '\0');
   for (std::uint64_t offset = 0;;) {
+    if (has_sent_interrupt_) return SendFailure({Code::kCancelled, "interrupted"});
     const Result<std::size_t> count = file.ReadAt(offset, std::as_writable_bytes(std::span(piece)));
     if (!count.ok()) return SendFailure(count.error());
     WARDEN_RETURN_IF_ERROR(Send({{"offset", offset}}, std::string_view(piece).substr(0, *count)));

@@ -5,6 +5,8 @@
 
 #include <atomic>
 #include <functional>
+#include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
@@ -20,13 +22,14 @@ inline constexpr std::string_view kMark = "@etcd-warden ";
 // soon as it has finished its step, so a dead laptop keeps no lock.
 inline constexpr Seconds kHeartbeat{3};
 inline constexpr Seconds kSilenceMax{30};
+inline constexpr Milliseconds kInterruptPoll{100};
 
 struct Message {
   ParsedJson head;
   std::string payload = {};
 };
 
-// All threads may send, and one thread receives.
+// All threads may send, and one thread receives. Another one may call Poll().
 class Link {
  public:
   // The channel outlives the link. `patience` limits each wait for the other side.
@@ -34,8 +37,14 @@ class Link {
 
   Status Send(Json head, std::string_view payload = {});
   Status SendHeartbeat() { return Send(Json::object()); }
-  // Skips heartbeats. A message that has a failure becomes this failure.
-  Result<Message> Receive();
+  // Asks the other side to stop waiting. It also ends a SendFile() on this side.
+  Status SendInterrupt();
+  // Skips heartbeats and interrupts. A message that has a failure becomes this failure.
+  Result<Message> Receive() WARDEN_EXCLUDES(receiving_);
+  // Reads the heartbeats and interrupts that have arrived, and leaves all else to Receive().
+  void Poll() WARDEN_EXCLUDES(receiving_);
+  // Is stopped once Receive() or Poll() has read an interrupt.
+  std::stop_token interrupt() const { return interrupt_.get_token(); }
   Status SendFailure(const Status& failure);
 
   // `on_piece` gets the size of each piece that was sent.
@@ -47,11 +56,16 @@ class Link {
   bool is_broken() const { return is_broken_; }
 
  private:
-  Result<Message> ReadMessage();
+  Result<ParsedJson> ReadHead(Milliseconds patience) WARDEN_REQUIRES(receiving_);
+  Result<Message> ReadMessage() WARDEN_EXCLUDES(receiving_);
 
   Channel& channel_;
   const Milliseconds patience_;
   Mutex sending_;
+  Mutex receiving_;
+  std::optional<Result<ParsedJson>> polled_head_ WARDEN_GUARDED_BY(receiving_);
+  std::stop_source interrupt_;
+  std::atomic<bool> has_sent_interrupt_ = false;
   std::atomic<bool> is_broken_ = false;
 };
 

@@ -22,6 +22,24 @@ TEST(Link, CarriesAFailureAsDataAndAcceptsAPlainMessage) {
   EXPECT_EQ(link.Receive().status().message(), "of an older agent");
 }
 
+TEST(Link, PollingFindsAnInterruptAndLeavesMessagesIntact) {
+  const auto echo = Coprocess::Start({"cat"});
+  ASSERT_TRUE(echo.ok());
+  Link link((*echo)->channel(), Seconds(60));
+  link.Poll();
+  EXPECT_FALSE(link.interrupt().stop_requested());
+
+  ASSERT_TRUE(link.SendHeartbeat().ok());
+  ASSERT_TRUE(link.SendInterrupt().ok());
+  ASSERT_TRUE(link.Send({{"offset", 0}}, "payload").ok());
+  while (!link.interrupt().stop_requested()) link.Poll();
+  link.Poll();
+  link.Poll();
+  const Result<Message> message = link.Receive();
+  ASSERT_TRUE(message.ok());
+  EXPECT_EQ(message->payload, "payload");
+}
+
 TEST(Link, AnAgentLetsTheOperatorsCommandFormatSuggestions) {
   const auto echo = Coprocess::Start({"cat"});
   ASSERT_TRUE(echo.ok());
