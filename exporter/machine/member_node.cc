@@ -257,19 +257,12 @@ class ServiceNode final : public TextNode {
   Status Stop() override {
     context().env.progress.Step("stop " + etcd().source);
     WARDEN_RETURN_IF_ERROR(Systemctl({"stop", etcd().source}, context().env.stop));
-    const SteadyTime end = context().env.clock.Steady() + context().timeout;
     const Path database = datadir::DatabaseIn(etcd().data_dir);
-    while (true) {
+    const auto find_lock = [&]() -> Result<std::string> {
       WARDEN_ASSIGN_OR_RETURN(const auto locked, IfPresent(context().env.files.IsLocked(database)));
-      if (locked != true) return {};
-      if (context().env.stop.stop_requested()) return {Code::kCancelled, "stop etcd: interrupted"};
-      if (context().env.clock.Steady() >= end) {
-        return {Code::kDeadlineExceeded,
-                "stop " + etcd().source + ": a process still locks " + database.string(),
-                "stop this process"};
-      }
-      Pause(kPause, context().env.stop);
-    }
+      return locked == true ? "a process still locks " + database.string() : "";
+    };
+    return WaitFor(context(), find_lock, "stop this process").WithContext("stop " + etcd().source);
   }
   // Also after an interruption: then the old etcd must run again.
   Status Start() override {

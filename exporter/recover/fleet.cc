@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <thread>
 #include <utility>
 
@@ -247,36 +248,52 @@ Status AgentPool::Begin(const std::string& title) {
 }
 
 Status AgentPool::RunOnAll(const std::string& title, const Indexes& members,
-                           const std::function<Status(std::size_t)>& action) {
+                           const std::function<Status(std::size_t)>& action, const char* outcome) {
   WARDEN_RETURN_IF_ERROR(Begin(title));
   const SteadyTime began = env_.clock.Steady();
   return ForAll(members, [&](std::size_t i) {
     Status done = action(i);
     const auto took = std::chrono::ceil<Seconds>(env_.clock.Steady() - began);
-    Print("  " + member(i).Label() + (done.ok() ? ": done in " : ": FAILED after ") +
-          FormatDuration(took));
+    const std::string failed = done.code() == Code::kCancelled ? "interrupted" : "FAILED";
+    Print(fmt::format("  {}: {} {}", member(i).Label(),
+                      done.ok() ? std::string(outcome) + " in" : failed + " after",
+                      FormatDuration(took)));
     return done;
   });
 }
 
-void AgentPool::Relay(std::size_t index, const ParsedJson& head, bool shows_steps) {
+void AgentPool::Relay(std::size_t index, const ParsedJson& head, StepFilter& filter) {
   const std::optional<std::string> note = FindString(head, "note");
   const std::optional<std::string> detail = FindString(head, "detail");
   const std::string step = detail.value_or(FindString(head, "step").value_or(""));
   const std::string line = "  " + member(index).Label() + ": " + note.value_or(step);
   const MutexLock lock(mutex_);
   transcript_.push_back(FormatTime(env_.clock.Now()) + " " + line);
-  if (note || (shows_steps && !detail)) {
+  if (note || (filter.shows_steps && !detail)) {
     env_.progress.Step(line);
-  } else if (shows_steps) {
+  } else if (filter.shows_steps) {
     env_.progress.Detail(line);
+  } else if (!detail) {
+    filter.last_hidden = line;
   }
+}
+
+void AgentPool::RevealSteps(StepFilter& filter) {
+  const MutexLock lock(mutex_);
+  filter.shows_steps = true;
+  if (!filter.last_hidden.empty()) env_.progress.Step(filter.last_hidden);
 }
 
 Result<ParsedJson> AgentPool::Exchange(std::size_t index, const AgentRequest& request,
                                        const Call& call) {
   remote::Connection& connection = *connections_[index];
   remote::Link& link = connection.link();
+  // If a change takes long, the agent's steps show what it is waiting for.
+  StepFilter filter{.shows_steps = call.shows_steps};
+  std::optional<WaitNotice> notice;
+  constexpr std::array kChanges = {Step::kStart, Step::kRemove, Step::kReplace, Step::kAdvance,
+                                   Step::kUndo};
+  if (std::ranges::count(kChanges, request.step) > 0) notice.emplace([&] { RevealSteps(filter); });
   Status status = link.Send(WriteRecord(request));
   if (status.ok() && call.send) status = call.send(link);
   if (status.ok() && !call.receive.empty()) status = link.ReceiveFile(env_.files, call.receive);
@@ -286,7 +303,7 @@ Result<ParsedJson> AgentPool::Exchange(std::size_t index, const AgentRequest& re
     if (!status.ok()) break;
     if (const ParsedJson* result = FindField(message->head, "result")) return *result;
     if (!message->head.contains("control") && !message->head.contains("format")) {
-      Relay(index, message->head, call.shows_steps);
+      Relay(index, message->head, filter);
       continue;
     }
     const Result<std::string> output = AnswerAgent(index, message->head);

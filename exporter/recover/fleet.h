@@ -77,9 +77,11 @@ class AgentPool {
   void Print(const std::string& line) WARDEN_EXCLUDES(mutex_);
   // Prints the title of a stage, or returns kCancelled if the command was interrupted.
   Status Begin(const std::string& title);
-  // Calls Begin() and ForAll(), and prints how long each host took.
+  // Calls Begin() and ForAll(), and prints how long each host took. An action that does not wait
+  // for its effect passes kRequested as the `outcome`.
+  static constexpr const char* kRequested = "requested";
   Status RunOnAll(const std::string& title, const Indexes& members,
-                  const std::function<Status(std::size_t)>& action);
+                  const std::function<Status(std::size_t)>& action, const char* outcome = "done");
   Status AskAll(const std::string& title, const Indexes& members, const AgentRequest& request) {
     return RunOnAll(title, members, [&](std::size_t i) { return Ask(i, request).status(); });
   }
@@ -93,7 +95,13 @@ class AgentPool {
   Result<std::string> AnswerAgent(std::size_t index, const ParsedJson& head)
       WARDEN_EXCLUDES(mutex_);
   Result<ParsedJson> Exchange(std::size_t index, const AgentRequest& request, const Call& call);
-  void Relay(std::size_t index, const ParsedJson& head, bool shows_steps) WARDEN_EXCLUDES(mutex_);
+  // Which of an agent's steps the operator sees during one request. Guarded by `mutex_`.
+  struct StepFilter {
+    bool shows_steps = false;
+    std::string last_hidden = {};
+  };
+  void Relay(std::size_t index, const ParsedJson& head, StepFilter& filter) WARDEN_EXCLUDES(mutex_);
+  void RevealSteps(StepFilter& filter) WARDEN_EXCLUDES(mutex_);
 
   const Options& options_;
   const std::string version_;

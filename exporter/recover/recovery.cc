@@ -469,7 +469,7 @@ Status Recovery::Execute() {
   WARDEN_RETURN_IF_ERROR(TakeBackup(*agents_, working, options_, env_.progress.printer())
                              .WithContext("the cluster is healthy, but the new backup failed"));
   WARDEN_RETURN_IF_ERROR(Remaining());
-  return CheckNoProblemRemains(*agents_, working);
+  return CheckNoProblemRemains(*agents_, working, env_);
 }
 
 }  // namespace warden::recover

@@ -1,6 +1,7 @@
 #include "exporter/recover/repair.h"
 
 #include <algorithm>
+#include <array>
 
 #include "exporter/etcd/scan_time.h"
 #include "exporter/upkeep/look.h"
@@ -9,47 +10,36 @@ namespace warden::recover {
 namespace {
 
 constexpr Seconds kStartTime{120};
+constexpr Seconds kBetweenNotices{15};
+constexpr Seconds kLastCheckTime{30};
 
-Remedy TryNextStrategy() {
-  return {"run ", {"recover"}, " again to try the next recovery method"};
+// Another run has a new plan only if the data is to blame. Otherwise it refuses to start etcd
+// again.
+Remedy AdviseOnFailedStart(const MemberFacts& member, machine::EndCause cause) {
+  if (NeedsOperator(cause)) return AdviseOnEnd(cause, member.Label());
+  using machine::EndCause;
+  constexpr std::array kRepairable = {EndCause::kSetBack, EndCause::kDatabaseBehind,
+                                      EndCause::kSnapshotMissing, EndCause::kWalCorrupt,
+                                      EndCause::kDatabaseCorrupt};
+  if (std::ranges::count(kRepairable, cause) == 0) return "fix the error in its log and start etcd";
+  return {"run ", {"recover"}, " again for a plan that does not start etcd on this data"};
 }
 
 Status ExplainFailedStart(const MemberFacts& member, const StartResult& start) {
   const std::string etcd = "etcd on " + member.Label();
-  if (!start.end) return {Code::kAborted, etcd + " exited", TryNextStrategy()};
-  const machine::EndCause cause = start.end->cause;
+  if (!start.end) {
+    return {Code::kAborted, etcd + " exited, and the cause is unknown",
+            "check its log and start etcd"};
+  }
   return {start.has_ended ? Code::kAborted : Code::kDeadlineExceeded,
           etcd + (start.has_ended ? " exited with " : " reports ") + DescribeEnd(*start.end),
-          NeedsOperator(cause) ? AdviseOnEnd(cause, member.Label()) : TryNextStrategy()};
+          AdviseOnFailedStart(member, start.end->cause)};
 }
 
-Status AwaitMember(AgentPool& agents, std::size_t index, SteadyTime end, const Env& env) {
-  const MemberFacts& member = agents.member(index);
-  while (!env.stop.stop_requested()) {
-    WARDEN_ASSIGN_OR_RETURN(const auto view, agents.AskFor<LiveView>(index, {.step = Step::kAsk}));
-    const LiveMember* live = view.Find(member.host_facts.value().member);
-    if (live != nullptr && live->works) return {};
-    const bool is_late = env.clock.Steady() >= end;
-    WARDEN_ASSIGN_OR_RETURN(const auto start,
-                            agents.AskFor<StartResult>(
-                                index, {.step = is_late ? Step::kGiveUpStart : Step::kCheckStart}));
-    if (start.has_ended && !start.end) {
-      agents.Ask(index, {.step = Step::kShowLog}).IgnoreError("the log only illustrates the error");
-    }
-    if (start.has_ended || start.end) return ExplainFailedStart(member, start);
-    if (is_late) {
-      Status why = live == nullptr ? view.failure : live->fault;
-      if (why.ok()) why = Refusal("reads through it fail", "check its etcd log");
-      if (why.Is(upkeep::kNeedsLogin)) {
-        return {Code::kUnauthenticated,
-                member.Label() + " is running, but checking its health requires a login",
-                "start etcd-warden if it has the login, or add --user, and run the command again"};
-      }
-      return why.WithContext(member.Label() + " is unhealthy").WithCode(Code::kDeadlineExceeded);
-    }
-    Pause(Milliseconds(300), env.stop);
-  }
-  return {Code::kCancelled, "interrupted"};
+// Why the member does not count as working in this view.
+Status ExplainNotWorking(const LiveView& view, const LiveMember* live) {
+  const Status& why = live == nullptr ? view.failure : live->fault;
+  return why.ok() ? Refusal("reads through it fail", "check its etcd log") : why;
 }
 
 Status ReplaceInTurn(AgentPool& agents, const Decision& decision, const Options& options) {
@@ -94,15 +84,51 @@ Status CheckHashes(AgentPool& agents, const Indexes& members) {
   if (hashes.mismatched.empty()) return {};
   return {Code::kDataLoss,
           "the data of " + hashes.mismatched.front().name + " differs from the other members",
-          TryNextStrategy()};
+          {"run ", {"recover"}, " again to compare all copies"}};
 }
 
 }  // namespace
 
+Status AwaitMember(AgentPool& agents, std::size_t index, SteadyTime end, const Env& env) {
+  const MemberFacts& member = agents.member(index);
+  SteadyTime next_notice = env.clock.Steady() + WaitNotice::kDelay;
+  std::string printed;
+  while (!env.stop.stop_requested()) {
+    WARDEN_ASSIGN_OR_RETURN(const auto view, agents.AskFor<LiveView>(index, {.step = Step::kAsk}));
+    const LiveMember* live = view.Find(member.host_facts.value().member);
+    if (live != nullptr && live->works) return {};
+    const bool is_late = env.clock.Steady() >= end;
+    WARDEN_ASSIGN_OR_RETURN(const auto start,
+                            agents.AskFor<StartResult>(
+                                index, {.step = is_late ? Step::kGiveUpStart : Step::kCheckStart}));
+    if (start.has_ended && !start.end) {
+      agents.Ask(index, {.step = Step::kShowLog}).IgnoreError("the log only illustrates the error");
+    }
+    if (start.has_ended || start.end) return ExplainFailedStart(member, start);
+    if (env.stop.stop_requested()) break;
+    const Status why = ExplainNotWorking(view, live);
+    if (is_late) {
+      if (why.Is(upkeep::kNeedsLogin)) {
+        return {Code::kUnauthenticated,
+                member.Label() + " is running, but checking its health requires a login",
+                "start etcd-warden if it has the login, or add --user, and run the command again"};
+      }
+      return why.WithContext(member.Label() + " is unhealthy").WithCode(Code::kDeadlineExceeded);
+    }
+    if (env.clock.Steady() >= next_notice && why.cause() != printed) {
+      printed = why.cause();
+      next_notice = env.clock.Steady() + kBetweenNotices;
+      agents.Print("  " + member.Label() + ": waiting for a linearizable read: " + printed);
+    }
+    Pause(Milliseconds(300), env.stop);
+  }
+  return {Code::kCancelled, "interrupted"};
+}
+
 Status AwaitMembers(AgentPool& agents, const Indexes& members, Milliseconds limit, const Env& env) {
   const SteadyTime end = env.clock.Steady() + limit;
-  return agents.RunOnAll("Wait for the members to become healthy", members,
-                         [&](std::size_t i) { return AwaitMember(agents, i, end, env); });
+  return agents.RunOnAll("Wait for " + agents.survey().LabelsOf(members) + " to become healthy",
+                         members, [&](std::size_t i) { return AwaitMember(agents, i, end, env); });
 }
 
 Result<std::size_t> ExecuteRepair(AgentPool& agents, const Decision& decision,
@@ -115,31 +141,55 @@ Result<std::size_t> ExecuteRepair(AgentPool& agents, const Decision& decision,
   }
   const Milliseconds limit =
       std::min<Milliseconds>(options.timeout, kStartTime + etcd::ScanTime(largest));
-  Indexes working = decision.to_start;
-  if (!working.empty()) {
-    WARDEN_RETURN_IF_ERROR(agents.AskAll("Start etcd", working, {.step = Step::kStart}));
-    WARDEN_RETURN_IF_ERROR(AwaitMembers(agents, working, limit, env));
+  const Indexes& started = decision.to_start;
+  if (!started.empty()) {
+    const auto start = [&](std::size_t i) {
+      return agents.Ask(i, {.step = Step::kStart}).status();
+    };
+    WARDEN_RETURN_IF_ERROR(agents.RunOnAll("Start etcd", started, start, AgentPool::kRequested));
+    WARDEN_RETURN_IF_ERROR(AwaitMembers(agents, started, limit, env));
   }
   WARDEN_RETURN_IF_ERROR(ReplaceInTurn(agents, decision, options));
-  std::ranges::copy(decision.to_replace, std::back_inserter(working));
+  Indexes others = decision.to_replace;
   // With an obstacle, a member that runs is known to stay without a quorum.
   for (const std::size_t i : decision.With({Condition::kWorking, Condition::kNotWorking})) {
     const bool should_work =
         decision.obstacles.empty() || decision.members[i].condition == Condition::kWorking;
-    if (agents.member(i).host_facts && should_work) working.push_back(i);
+    if (agents.member(i).host_facts && should_work) others.push_back(i);
   }
-  WARDEN_RETURN_IF_ERROR(AwaitMembers(agents, working, limit, env));
+  if (!others.empty()) WARDEN_RETURN_IF_ERROR(AwaitMembers(agents, others, limit, env));
+  Indexes working = started;
+  std::ranges::copy(others, std::back_inserter(working));
   WARDEN_RETURN_IF_ERROR(CheckHashes(agents, working));
   return working.front();
 }
 
-Status CheckNoProblemRemains(AgentPool& agents, std::size_t member) {
-  WARDEN_ASSIGN_OR_RETURN(const auto view, agents.AskFor<LiveView>(member, {.step = Step::kAsk}));
-  const LiveMember* live = view.Find(agents.member(member).host_facts.value().member);
-  if (live == nullptr || !live->works || live->fault.ok()) return {};
-  return Refusal(
-      "the members run, but " + agents.member(member).Label() + " " + live->fault.cause(),
-      live->fault.remedy());
+Status CheckNoProblemRemains(AgentPool& agents, std::size_t member, const Env& env) {
+  // A single look can coincide with an election.
+  WARDEN_RETURN_IF_ERROR(AwaitMember(agents, member, env.clock.Steady() + kLastCheckTime, env));
+  std::vector<LiveView> views(agents.survey().members.size());
+  WARDEN_RETURN_IF_ERROR(AgentPool::ForAll(agents.Reached(), [&](std::size_t i) {
+    WARDEN_ASSIGN_OR_RETURN(views[i], agents.AskFor<LiveView>(i, {.step = Step::kAsk}));
+    return Status();
+  }));
+  if (env.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
+  const auto find_working = [&](std::size_t i) -> const LiveMember* {
+    const LiveMember* live = views[i].Find(agents.member(i).host_facts.value().member);
+    return live != nullptr && live->works ? live : nullptr;
+  };
+  const std::string name = agents.member(member).Label();
+  const Remedy again("run ", {"recover"}, " again");
+  const LiveMember* own = find_working(member);
+  if (own == nullptr) return Refusal(name + " has become unhealthy again", again);
+  if (!own->fault.ok()) {
+    return Refusal("the members run, but " + name + " " + own->fault.cause(), own->fault.remedy());
+  }
+  Indexes apart = agents.Reached();
+  std::erase_if(apart, [&](std::size_t i) {
+    return find_working(i) == nullptr || views[i].cluster_id == views[member].cluster_id;
+  });
+  if (apart.empty()) return {};
+  return Refusal("a second cluster accepts writes on " + agents.survey().LabelsOf(apart), again);
 }
 
 Status TakeBackup(AgentPool& agents, std::size_t member, const Options& options,

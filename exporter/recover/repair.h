@@ -12,12 +12,16 @@ namespace warden::recover {
 Result<std::size_t> ExecuteRepair(AgentPool& agents, const Decision& decision,
                                   const Options& options, const Env& env);
 
-// Waits until a read succeeds through each member. If etcd exits instead, the error has the cause
-// from its log, and the failed start is recorded for the next recovery.
+// Waits until a linearizable read succeeds through the member, and prints why it does not. If etcd
+// exits instead, the error has the cause from its log, and the failed start is recorded for the
+// next recovery.
+Status AwaitMember(AgentPool& agents, std::size_t index, SteadyTime end, const Env& env);
+// The same for several members, as a stage of its own.
 Status AwaitMembers(AgentPool& agents, const Indexes& members, Milliseconds limit, const Env& env);
 
-// Fails if the member is working but still reports a problem, such as an alarm.
-Status CheckNoProblemRemains(AgentPool& agents, std::size_t member);
+// The evidence for exit code 0: the member has a quorum and no problem that would block writes,
+// such as an alarm, and no inspected host serves another cluster.
+Status CheckNoProblemRemains(AgentPool& agents, std::size_t member, const Env& env);
 
 // Calls Options::take_backup. If that is unset or fails, saves a snapshot on the member's host.
 Status TakeBackup(AgentPool& agents, std::size_t member, const Options& options,

@@ -11,6 +11,24 @@
 #include "exporter/snapshot/stored_file.h"
 
 namespace warden::recover {
+namespace {
+
+// Whether the operator has removed the member from the restored cluster since an interruption.
+bool HasLeftCluster(const ClusterSurvey& survey, std::size_t index, std::uint64_t cluster_id) {
+  return std::ranges::any_of(survey.members, [&](const MemberFacts& each) {
+    if (!each.host_facts) return false;
+    const MemberData& data = each.host_facts->data;
+    return data.history.cluster_id == cluster_id && survey.Works(each) &&
+           FindIn(data.members, survey.members[index].host_facts.value().member) == nullptr;
+  });
+}
+
+// A service or container is only asked to start. The next stage finds out whether it did.
+const char* OutcomeOf(Stage stage) {
+  return stage == Stage::kStarting ? AgentPool::kRequested : "done";
+}
+
+}  // namespace
 
 AgentRequest RestoreCoordinator::RequestFor(Step step, std::size_t member, const Decision& decision,
                                             const Journal& journal) const {
@@ -76,6 +94,16 @@ Status RestoreCoordinator::Distribute(const Indexes& members, const Decision& de
   return Record(members, Stage::kPrepared, journal);
 }
 
+Status RestoreCoordinator::Advance(std::size_t member, const AgentRequest& request) {
+  WARDEN_RETURN_IF_ERROR(agents_.Ask(member, request).status());
+  if (request.stage != Stage::kChecking ||
+      HasLeftCluster(agents_.survey(), member, request.journal.value().cluster_id)) {
+    return {};
+  }
+  // Only static pods wait for a quorum on their own, because their API server starts next.
+  return AwaitMember(agents_, member, env_.clock.Steady() + options_.timeout, env_);
+}
+
 Status RestoreCoordinator::Compare(const Indexes& members, const Journal& journal) {
   WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, restore::ParsePlan(journal.plan));
   if (members.size() < plan.cluster.members.size()) {
@@ -110,17 +138,19 @@ Status RestoreCoordinator::Restore(const Indexes& members, const Decision& decis
     // From the first written file on, the restore must be continued or undone.
     const Stage reached = std::max({each.stage, journal.stage, Stage::kStopping});
     WARDEN_RETURN_IF_ERROR(Record(members, reached, journal));
-    Status done = agents_.RunOnAll(each.title, members, [&](std::size_t i) {
+    const auto advance = [&](std::size_t i) {
       AgentRequest request = RequestFor(Step::kAdvance, i, decision, journal);
       request.stage = each.stage;
-      return agents_.Ask(i, std::move(request)).status();
-    });
+      return Advance(i, request);
+    };
+    Status done = agents_.RunOnAll(each.title, members, advance, OutcomeOf(each.stage));
     // After this stage, clients can have written.
     if (done.ok() && each.stage == Stage::kChecking && reached == Stage::kChecking) {
       done = Compare(members, journal);
     }
     if (done.ok()) continue;
-    if (each.stage == Stage::kStarting || each.stage == Stage::kChecking) {
+    const bool is_start = each.stage == Stage::kStarting || each.stage == Stage::kChecking;
+    if (is_start && !env_.stop.stop_requested()) {
       for (const std::size_t i : members)
         agents_.Ask(i, {.step = Step::kShowLog}).IgnoreError("the log only illustrates the error");
     }
@@ -165,10 +195,11 @@ Status RestoreCoordinator::RevertUndo(const Indexes& members, Journal journal) {
   for (const restore::TitledStage& each : restore::kStages) {
     if (each.stage < Stage::kStarting || each.stage > before) continue;
     std::erase_if(ready, [&](std::size_t i) { return !outcomes[i].ok(); });
-    const Status done = agents_.RunOnAll(each.title, ready, [&](std::size_t i) {
+    const auto advance = [&](std::size_t i) {
       const AgentRequest request{.step = Step::kAdvance, .journal = journal, .stage = each.stage};
-      return outcomes[i] = agents_.Ask(i, request).status();
-    });
+      return outcomes[i] = Advance(i, request);
+    };
+    const Status done = agents_.RunOnAll(each.title, ready, advance, OutcomeOf(each.stage));
     if (failure.ok()) failure = done;
   }
   WARDEN_RETURN_IF_ERROR(failure);
@@ -198,7 +229,8 @@ Status RestoreCoordinator::Undo(const Indexes& members, Journal journal,
       request.stays_stopped = has_lost_data && !options_.workload;
       return agents_.Ask(i, request).status();
     };
-    WARDEN_RETURN_IF_ERROR(agents_.RunOnAll("Start the members that ran before", members, start));
+    WARDEN_RETURN_IF_ERROR(agents_.RunOnAll("Start the members that ran before", members, start,
+                                            AgentPool::kRequested));
     return Record(members, Stage::kUndone, journal);
   }
   back = back.AndRemedy({"correct this, and run ", {"recover", {"--undo"}}, " again"});

@@ -38,6 +38,7 @@ class RestoreCoordinator {
 
  private:
   Status Record(const Indexes& members, Stage stage, Journal& journal);
+  Status Advance(std::size_t member, const AgentRequest& request);
   Status Compare(const Indexes& members, const Journal& journal);
   // `journal` has the stage from before the undo.
   Status RevertUndo(const Indexes& members, Journal journal);
