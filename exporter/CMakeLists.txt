@@ -295,7 +295,7 @@ warden_module(recover
           manual_restore.cc remote_replace.cc inspector.cc link_ends.cc look.cc
           member_data.cc member_steps.cc planning.cc progress_of_restore.cc proposal.cc readiness.cc recovery.cc
           rehearsal.cc repair.cc request.cc later_writes.cc salvage.cc salvage_notes.cc salvage_result.cc salvager.cc
-          sampler.cc situation.cc stages.cc stored.cc survey.cc
+          sampler.cc situation.cc stages.cc stored.cc survey.cc non_members.cc
   LIBRARIES PkgConfig::CRYPT)
 
 warden_module(health

@@ -7,9 +7,9 @@
 #include <tuple>
 #include <utility>
 
-#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/recover/assignment.h"
+#include "exporter/recover/non_members.h"
 
 namespace warden::recover {
 namespace {
@@ -58,6 +58,10 @@ class Decider {
   void AddReason(std::string reason) { decision_.reasons.push_back(std::move(reason)); }
   void Refuse(Status obstacle) { decision_.obstacles.push_back(std::move(obstacle)); }
   void Refuse(const std::string& cause, const Remedy& remedy) { Refuse(Refusal(cause, remedy)); }
+  void RefuseSecondCluster() {
+    const Status checked = CheckNoSecondCluster(survey_, decision_, options_);
+    if (!checked.ok()) Refuse(checked);
+  }
 
   Indexes FindSplit() const {
     Indexes split;
@@ -330,12 +334,7 @@ class Decider {
                      " and `snapshot diff`, then choose one with --from-member NAME"});
     }
     PlanRepair(survey_, options_, group, decision_);
-    for (const std::size_t i : decision_.With({Condition::kNotMember})) {
-      if (!all_[i].is_configured || !all_[i].host_facts || !survey_.Works(all_[i])) continue;
-      Refuse(all_[i].Label() + " still accepts writes in another cluster",
-             "stop its etcd, or replace its data with --host " + ShellWord(all_[i].Label()) +
-                 "=SSH-TARGET");
-    }
+    RefuseSecondCluster();
     if (!group.works && decision_.strategy == Strategy::kNone) return;
     decision_.kept.kind = group.works ? KeptData::Kind::kWorking : KeptData::Kind::kElection;
     for (const DataCopy* holder : group.works ? group.voters : group.PossibleLeaders()) {
@@ -362,6 +361,7 @@ class Decider {
     }
     if (!sources.empty()) UseList(list);
     PlanRestoreOfAll(survey_, options_, decision_);
+    RefuseSecondCluster();
     return decision_.obstacles.empty();
   }
 

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 #include <utility>
 
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/recover/non_members.h"
 #include "exporter/recover/salvage_notes.h"
 #include "exporter/upkeep/guard.h"
 
@@ -108,10 +108,7 @@ void AddFindings(const ClusterSurvey& survey, const Decision& decision, Proposal
     const Condition condition = decision.members[i].condition;
     const std::string name = member.Label();
     if (condition == Condition::kNotMember) {
-      const char* source = member.is_configured ? "the configuration" : "an old list";
-      const std::string advice = "; to add it, pass --host " + ShellWord(name) + "=SSH-TARGET";
-      add(name + " is not in the cluster, but " + source + " includes it" +
-          (member.host_facts ? advice : ""));
+      if (!survey.Works(member)) add(DescribeNonMember(survey, member));
     } else if (condition == Condition::kLost) {
       add(name + ": " + decision.members[i].why);
     } else if (condition == Condition::kWorking && !member.host_facts) {
@@ -244,7 +241,11 @@ void ApplyGuard(const ClusterSurvey& survey, const Decision& decision,
   std::vector<std::string> newer;
   bool goes_back = false;
   bool is_certain = false;
+  const Indexes second = FindSecondCluster(survey, decision);
   for (const Loss& loss : FindLosses(survey, decision.kept)) {
+    // A cluster that keeps running loses nothing, and is an obstacle of its own.
+    const auto is_copy = [&](std::size_t i) { return survey.members[i].Label() == loss.copy; };
+    if (!proposal.changes() && std::ranges::any_of(second, is_copy)) continue;
     // The findings already name an old member whose machine was not reached.
     if (loss.unreached && decision.members[*loss.unreached].condition == Condition::kNotMember)
       continue;
@@ -403,41 +404,6 @@ Status ExplainUnreached(const ClusterSurvey& survey, const MemberFacts& member) 
   return member.failure.WithContext("its host could not be inspected")
       .AndRemedy("fix SSH access, or set the SSH target with --host " + ShellWord(member.Label()) +
                  "=SSH-TARGET");
-}
-
-std::string JoinWithOr(const std::vector<std::string>& words) {
-  if (words.size() < 2) return Join(words, "");
-  return Join(std::vector(words.begin(), words.end() - 1), ", ") + " or " + words.back();
-}
-
-void AddReadiness(const ClusterSurvey& survey, const Indexes& members, Proposal& proposal) {
-  for (const std::size_t i : members) {
-    const MemberFacts& member = survey.members[i];
-    const Status unreached = ExplainUnreached(survey, member);
-    std::set<std::string> reported;  // one problem can block several strategies
-    const Readiness ready =
-        member.readiness.value_or(Readiness{{unreached}, {unreached}, {unreached}, {}});
-    std::vector<std::string> passed;
-    std::vector<std::string> failed;
-    const auto judge = [&](const char* method, std::vector<Status> faults,
-                           const std::vector<Status>& more) {
-      faults.insert(faults.end(), more.begin(), more.end());
-      for (const Status& fault : faults) {
-        if (!reported.insert(fault.message()).second) continue;
-        proposal.obstacles.push_back(fault.WithContext(member.Label()));
-      }
-      (faults.empty() ? passed : failed).emplace_back(method);
-    };
-    judge("started", ready.start, {});
-    if (members.size() >= kMembersToReplaceOne) judge("replaced", ready.replace, ready.login);
-    judge("rebuilt", ready.rebuild, ready.login);
-    const std::string result =
-        failed.empty() ? "can be " + JoinWithOr(passed) : "cannot be " + JoinWithOr(failed);
-    proposal.readiness.push_back({fmt::format("{}: {}", member.Label(), result), failed.empty()});
-  }
-  std::ranges::sort(proposal.readiness, {}, &ReadinessLine::text);
-  if (!proposal.obstacles.empty())
-    proposal.action = "The cluster is healthy, but a recovery would fail.";
 }
 
 std::vector<std::string> Describe(const Proposal& proposal, const CommandPrinter& printer) {

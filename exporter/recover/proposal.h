@@ -58,8 +58,6 @@ Proposal Propose(const ClusterSurvey& survey, const Decision& decision,
 void AddPlan(const restore::Plan& plan, Proposal& proposal);
 
 Status ExplainUnreached(const ClusterSurvey& survey, const MemberFacts& member);
-// Reports which strategies would succeed on each of these members, and what blocks the others.
-void AddReadiness(const ClusterSurvey& survey, const Indexes& members, Proposal& proposal);
 
 // Formats the proposal as lines of text, without the table, obstacles and next steps.
 std::vector<std::string> Describe(const Proposal& proposal, const CommandPrinter& printer);

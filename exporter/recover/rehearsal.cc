@@ -1,8 +1,12 @@
 #include "exporter/recover/rehearsal.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
+#include <set>
 
 #include "exporter/base/scratch_file.h"
+#include "exporter/base/text.h"
 #include "exporter/machine/preflight.h"
 #include "exporter/recover/planning.h"
 #include "exporter/recover/stages.h"
@@ -81,6 +85,11 @@ Status PreviewRebuild(AgentPool& agents, const Decision& decision, const Options
   });
 }
 
+std::string JoinWithOr(const std::vector<std::string>& words) {
+  if (words.size() < 2) return Join(words, "");
+  return Join(std::vector(words.begin(), words.end() - 1), ", ") + " or " + words.back();
+}
+
 }  // namespace
 
 Status DryRunRepair(AgentPool& agents, const Decision& decision, const Options& options) {
@@ -100,6 +109,36 @@ Result<Indexes> DryRunAllStrategies(AgentPool& agents, const Decision& decision,
   if (working.size() < kMembersToReplaceOne) return working;
   for (const std::size_t i : working) PreviewReplacement(agents, i, working, options);
   return working;
+}
+
+void AddReadiness(const ClusterSurvey& survey, const Indexes& members, Proposal& proposal) {
+  for (const std::size_t i : members) {
+    const MemberFacts& member = survey.members[i];
+    const Status unreached = ExplainUnreached(survey, member);
+    std::set<std::string> reported;  // one problem can block several strategies
+    const Readiness ready =
+        member.readiness.value_or(Readiness{{unreached}, {unreached}, {unreached}, {}});
+    std::vector<std::string> passed;
+    std::vector<std::string> failed;
+    const auto judge = [&](const char* method, std::vector<Status> faults,
+                           const std::vector<Status>& more) {
+      faults.insert(faults.end(), more.begin(), more.end());
+      for (const Status& fault : faults) {
+        if (!reported.insert(fault.message()).second) continue;
+        proposal.obstacles.push_back(fault.WithContext(member.Label()));
+      }
+      (faults.empty() ? passed : failed).emplace_back(method);
+    };
+    judge("started", ready.start, {});
+    if (members.size() >= kMembersToReplaceOne) judge("replaced", ready.replace, ready.login);
+    judge("rebuilt", ready.rebuild, ready.login);
+    const std::string result =
+        failed.empty() ? "can be " + JoinWithOr(passed) : "cannot be " + JoinWithOr(failed);
+    proposal.readiness.push_back({fmt::format("{}: {}", member.Label(), result), failed.empty()});
+  }
+  std::ranges::sort(proposal.readiness, {}, &ReadinessLine::text);
+  if (!proposal.obstacles.empty())
+    proposal.action = "The cluster is healthy, but a recovery would fail.";
 }
 
 }  // namespace warden::recover

@@ -6,6 +6,7 @@
 
 #include "exporter/recover/decide.h"
 #include "exporter/recover/fleet.h"
+#include "exporter/recover/proposal.h"
 
 namespace warden::recover {
 
@@ -17,5 +18,8 @@ Status DryRunRepair(AgentPool& agents, const Decision& decision, const Options& 
 // working member. Returns those members.
 Result<Indexes> DryRunAllStrategies(AgentPool& agents, const Decision& decision,
                                     const Options& options, const Env& env);
+
+// Reports which strategies would succeed on each of these members, and what blocks the others.
+void AddReadiness(const ClusterSurvey& survey, const Indexes& members, Proposal& proposal);
 
 }  // namespace warden::recover

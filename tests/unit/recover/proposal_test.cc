@@ -4,6 +4,7 @@
 #include "exporter/base/wording.h"
 #include "exporter/recover/distribution_steps.h"
 #include "exporter/recover/look.h"
+#include "exporter/recover/rehearsal.h"
 #include "tests/unit/recover/world.h"
 #include "tests/unit/support/golden_text.h"
 
