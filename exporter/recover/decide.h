@@ -74,6 +74,7 @@ struct Decision {
   std::size_t source = 0;                 // kRebuild: the member whose data is used
   bool uses_log = true;                   // kRebuild: replay its WAL too
   std::optional<std::size_t> state = {};  // kRestore: index of the chosen BackupState
+  std::string data_directory = {};        // kRestore: set if --from is a data directory
   // The input for the guard. With `has_restore_source`, the planner fills it in.
   KeptData kept = {};
   // If set, this decision is provisional: a damaged member may hold newer data, so the caller must

@@ -38,7 +38,7 @@ class Guard {
       if (answers[i] == mvcc::Answer::kUnknown && std::ranges::none_of(kept_whole, has_it)) {
         ReportUncompared(copy);
       }
-      if (answers[i] == mvcc::Answer::kNo) ReportLost(copy);
+      if (answers[i] == mvcc::Answer::kNo) ReportLost(copy, answers);
       if (answers[i] == mvcc::Answer::kYes && LosesUnconfirmed(copy)) ReportUnconfirmed(copy);
     }
     for (std::size_t i = 0; i < survey_.members.size(); ++i) ReportUnsalvaged(i);
@@ -93,7 +93,26 @@ class Guard {
            mvcc::IsSameCluster(newest_.history, copy.history) != mvcc::Answer::kYes;
   }
 
-  void ReportLost(const DataCopy& copy) {
+  // Names all lost copies that have the same writes as this one, so that they share one line.
+  std::string DescribeLostCopies(const DataCopy& copy,
+                                 const std::vector<mvcc::Answer>& answers) const {
+    std::vector<std::string> names;
+    for (std::size_t i = 0; i < copies_.size(); ++i) {
+      const DataCopy& other = copies_[i];
+      const bool is_equal = answers[i] == mvcc::Answer::kNo && !other.is_outvoted &&
+                            other.history.revision == copy.history.revision &&
+                            mvcc::Contains(other.history, copy.history) == mvcc::Answer::kYes &&
+                            mvcc::Contains(copy.history, other.history) == mvcc::Answer::kYes &&
+                            IsGivenUp(other) == IsGivenUp(copy);
+      if (is_equal || &other == &copy) names.push_back(other.name);
+    }
+    if (names.size() == 1 || !copy.history.revision) {
+      return fmt::format("{} ({})", copy.name, copy.DescribeState(survey_));
+    }
+    return fmt::format("{} (revision {})", Join(names, ", "), *copy.history.revision);
+  }
+
+  void ReportLost(const DataCopy& copy, const std::vector<mvcc::Answer>& answers) {
     if (copy.is_outvoted) {
       losses_.push_back({copy.name, "The damaged values of " + copy.name + " are left out.", true});
       return;
@@ -105,7 +124,7 @@ class Guard {
     const std::string writes = count == 0 ? "The last writes" : Count(count, "write");
     const char* fate = IsGivenUp(copy) ? "did not survive an earlier restore" : "will be discarded";
     const std::string text =
-        fmt::format("{} in {} ({}) {}.", writes, copy.name, copy.DescribeState(survey_), fate);
+        fmt::format("{} in {} {}.", writes, DescribeLostCopies(copy, answers), fate);
     losses_.push_back({copy.name, text, true, !IsGivenUp(copy)});
   }
 

@@ -265,7 +265,9 @@ Status Planner::TryNamedState() {
   restore::PlanOptions wanted = MakePlanOptions();
   recovery_point::Request& request = wanted.source;
   if (request.source.empty()) request.source = recovery_point::kLatest;
+  const std::string given = request.source;
   WARDEN_ASSIGN_OR_RETURN(const Findings remarks, salvager_.ConvertDirectory(request.source));
+  if (request.source != given) decision_.data_directory = given;
   WARDEN_ASSIGN_OR_RETURN(Database snapshot,
                           options_.plan ? OpenGivenPlan() : CreatePlan(std::move(wanted)));
   restore::Plan& plan = plan_.value();

@@ -165,6 +165,8 @@ std::string DescribeAction(const ClusterSurvey& survey, const Decision& decision
       data = "salvaged data";
     return fmt::format("Rebuild {} from {}'s {}.", all, source.Label(), data);
   }
+  if (plan && !decision.data_directory.empty())
+    return "Restore " + all + " from the data directory " + decision.data_directory + ".";
   if (plan) {
     const bool is_file = !decision.state && plan->snapshot.backup_id.empty() &&
                          !plan->snapshot.file.starts_with("/proc/");
@@ -226,14 +228,23 @@ std::string DescribeKeptState(const ClusterSurvey& survey, const Decision& decis
   }
   const bool works = std::ranges::any_of(
       survey.members, [&](const MemberFacts& each) { return survey.Works(each); });
-  if (!works && IsDamageAccountedFor(survey, decision)) {
-    const bool has_losses = !FindLosses(survey, decision.kept).empty();
-    return text + (has_losses ? "." : ". No known writes will be lost.");
-  }
-  if (!works && survey.members.size() == 1)
-    return text + ". The member may have accepted later writes.";
-  return text + (works ? ". All later writes will be lost, including any made from now on."
+  if (works) return text + ". All later writes will be lost, including any made from now on.";
+  // An empty member may have been wiped. The guard reports the hosts that were not inspected.
+  const auto is_empty = [](const DataCopy& each) {
+    return each.member && each.history.revision && !each.history.has_writes();
+  };
+  const bool has_lost_data = !decision.With({Condition::kLost}).empty() ||
+                             std::ranges::any_of(ListCopies(survey), is_empty);
+  const bool is_accounted_for = IsDamageAccountedFor(survey, decision);
+  if (has_lost_data && !is_accounted_for) {
+    return text + (survey.members.size() == 1
+                       ? ". The member may have accepted later writes."
                        : ". Members that lost their data may have accepted later writes.");
+  }
+  if (decision.strategy == Strategy::kRestore && !is_accounted_for)
+    return text + ". Any later writes will be lost.";
+  const bool has_losses = !FindLosses(survey, decision.kept).empty();
+  return text + (has_losses ? "." : ". No known writes will be lost.");
 }
 
 void ApplyGuard(const ClusterSurvey& survey, const Decision& decision,
@@ -251,7 +262,7 @@ void ApplyGuard(const ClusterSurvey& survey, const Decision& decision,
       continue;
     if (decision.strategy == Strategy::kNone && !loss.is_certain) {
       proposal.findings.emplace_back(loss.text);
-    } else {
+    } else if (std::ranges::count(proposal.losses, loss.text) == 0) {
       proposal.losses.push_back(loss.text);
     }
     if (loss.needs_choice && !options.has_chosen()) newer.push_back(loss.copy);
