@@ -8,6 +8,7 @@
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/etcd/membership.h"
 #include "exporter/recover/backup_records.h"
 #include "exporter/recover/backup_setup.h"
 #include "exporter/recover/daemon_store.h"
@@ -59,7 +60,13 @@ Status CheckNoOldMemberStays(const ClusterSurvey& survey, const restore::Plan& p
     const auto hears = [&](const MemberFacts& each) {
       return std::ranges::find_first_of(old.peer_urls, each.view.listening) != old.peer_urls.end();
     };
-    if (FindIn(planned, old) != nullptr || std::ranges::none_of(survey.members, hears)) continue;
+    // A member that has switched between http and https has another URL, but the same address.
+    const auto has_address = [&](const Member& each) {
+      return std::ranges::find_first_of(each.peer_urls, old.peer_urls, {}, etcd::AddressOf,
+                                        etcd::AddressOf) != each.peer_urls.end();
+    };
+    if (FindIn(planned, old) != nullptr || std::ranges::any_of(planned, has_address)) continue;
+    if (std::ranges::none_of(survey.members, hears)) continue;
     return Refusal("something is still listening on " + Join(old.peer_urls, ",") +
                        ", where the snapshot had a member that is not in the new cluster",
                    "stop it, or add --ignore peers-down if it belongs to another cluster");
