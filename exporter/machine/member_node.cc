@@ -270,6 +270,13 @@ class ServiceNode final : public TextNode {
     WARDEN_RETURN_IF_ERROR(Reload());
     // A service that failed too often would not start.
     Systemctl({"reset-failed", etcd().source}, {}).IgnoreError("it may not have failed at all");
+    const auto state =
+        ReadOutput({"systemctl", "show", "--property=UnitFileState", etcd().source}, Seconds(10))
+            .IgnoreError("it only adds a warning");
+    if (state && Trim(*state) == "UnitFileState=disabled") {
+      context().env.progress.Note("the unit is disabled; run `systemctl enable " +
+                                  ShellWord(etcd().source) + "` there so that it starts at boot");
+    }
     // As a learner, etcd reports to systemd only when it has all data.
     return Systemctl({"--no-block", "start", etcd().source}, {});
   }

@@ -317,7 +317,8 @@ class Agent {
                                                .timeout = timeout_,
                                                .ignored = request.ignored},
                                    .cluster = access,
-                                   .has_predecessors_data = request.replaces_other_cluster};
+                                   .has_predecessors_data = request.replaces_other_cluster,
+                                   .is_previewed = request.is_previewed};
     if (etcd_.supervisor) {
       WARDEN_RETURN_IF_ERROR(CheckWriteAccess());
       command.etcd = etcd_;

@@ -37,6 +37,7 @@ Result<upkeep::ReplaceVerdict> ReplaceRemotely(const std::string& member, bool r
     WARDEN_ASSIGN_OR_RETURN(const auto preview, agents->Ask(index, request, {.shows_steps = true}));
     if (options.is_preview) return ReadRecord<upkeep::ReplaceVerdict>(preview);
     WARDEN_RETURN_IF_ERROR(confirm());
+    request.is_previewed = true;
   }
   WARDEN_RETURN_IF_ERROR(agents->CreateLostVolumes({index}));
   request.step = Step::kReplace;

@@ -102,6 +102,7 @@ void AgentRequest::ListFields(RecordFields& fields) {
   fields("works", works);
   fields("replaces_good_data", replaces_good_data);
   fields("replaces_other_cluster", replaces_other_cluster);
+  fields("is_previewed", is_previewed);
   fields("stays_stopped", stays_stopped);
   fields("has_restored_data", has_restored_data);
   fields("base_bytes", base_bytes);

@@ -85,6 +85,7 @@ struct AgentRequest {
   bool works = false;              // kSample: the member works, so its files change
   bool replaces_good_data = false;
   bool replaces_other_cluster = false;  // the data can belong to another cluster
+  bool is_previewed = false;            // kReplace: the operator has seen its plan
   bool has_restored_data = false;       // kPreviewUndo
   bool stays_stopped = false;           // kUndo: etcd would start without its data
   std::uint64_t base_bytes = 0;         // kPrepareBase

@@ -200,8 +200,7 @@ Result<FoundFault> JudgeFiles(const Look& look, std::uint64_t id,
   }
   if (!is_locked.ok()) return is_locked.error();
   if (*is_locked) {
-    return FoundFault{Fault::kSilent,
-                      "etcd is running but not responding; check its log and restart it"};
+    return FoundFault{Fault::kSilent, "etcd is running but not responding; check its log"};
   }
   WARDEN_ASSIGN_OR_RETURN(
       const MemberFiles read,

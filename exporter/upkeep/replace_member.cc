@@ -320,7 +320,9 @@ Result<ReplaceOutcome> RunReplacement(ReplaceCommand command, const Env& caller)
                           found.is_manual ? machine::MakeManualNode(found.etcd.name, env.progress)
                                           : machine::OpenNode(found.etcd, search, node_context));
   const ReplaceContext context{.env = env, .cluster = *cluster, .upkeep = *upkeep, .node = *node};
-  WARDEN_ASSIGN_OR_RETURN(ReplaceOutcome outcome, PrepareReplacement(options, context));
+  const ReplaceContext quiet{env.WithProgress(NoProgress()), *cluster, *upkeep, *node};
+  WARDEN_ASSIGN_OR_RETURN(ReplaceOutcome outcome,
+                          PrepareReplacement(options, command.is_previewed ? quiet : context));
   if (!outcome.journal) return outcome;
   if (command.confirm) WARDEN_RETURN_IF_ERROR(command.confirm());
   const auto lock = MakeMemberLock(command.cluster, clock);

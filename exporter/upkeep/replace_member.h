@@ -71,6 +71,7 @@ struct ReplaceCommand {
   std::optional<machine::InstalledEtcd> etcd = {};  // nullopt: it is found on this machine
   bool has_predecessors_data = false;               // see ReplaceTarget
   std::function<Status()> confirm = {};  // is called before the first change; may be empty
+  bool is_previewed = false;  // the user has seen the plan, so it is checked but not reported again
 };
 
 // Finds the member on this machine, and prepares and executes its replacement. Returns the receipt.

@@ -38,7 +38,7 @@ void ReportReplacement(const Replacement& replacement, const ReplaceJournal& jou
   if (replacement.is_leader) {
     add(ReplaceStep::kRemoving, "Transfer leadership to another member.", "etcdctl move-leader ID");
   }
-  add(ReplaceStep::kRemoving, "Stop etcd on this host.", node.StopCommand());
+  add(ReplaceStep::kRemoving, "Stop the member's etcd.", node.StopCommand());
   add(ReplaceStep::kRemoving, "Configure etcd to join the existing cluster.",
       "--initial-cluster-state=existing " +
           ShellWord("--initial-cluster=" + replacement.initial_cluster));
