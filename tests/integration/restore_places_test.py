@@ -181,10 +181,12 @@ class Anywhere(PlacesTest):
         risk = f"RISK log: {data}/member/wal has "
         self.assertEqual(lost > 0, risk in done.stderr, done.stderr)
         if lost:
-            self.assertIn("--force-new-cluster", done.stderr)
+            self.assertIn("snapshot salvage", done.stderr)
         # The alternative that the RISK describes.
-        flags = [flag for flag in self.member.argv if not flag.startswith("--data-dir=")]
-        self.member.argv = [*flags, f"--data-dir={copy}", "--force-new-cluster"]
+        done = self.command.run("snapshot", "salvage", str(copy), str(self.snapshot))
+        self.assertEqual(0, done.returncode, done.stderr)
+        done = self.restore("run", self.snapshot, "--member=etcd-1", f"--data-dir={data}")
+        self.assertEqual(0, done.returncode, done.stderr)
         with self.cluster:
             self.assertEqual(KEYS, self.keys())
 

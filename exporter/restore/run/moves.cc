@@ -63,10 +63,10 @@ Status Make(Files& files, const Move& move, const Path& usual) {
     WARDEN_RETURN_IF_ERROR(files.MakeDirectories(move.to.parent_path()));
     Status renamed = files.RenameNew(move.from, move.to);
     // The kubelet and Docker create a missing volume directory, and can do so between two renames.
-    // Removing it loses nothing, because rmdir fails unless the directory is empty.
-    if (renamed.code() == Code::kAlreadyExists && move.to == usual &&
-        files.RemoveDirectory(usual).ok()) {
-      renamed = files.RenameNew(move.from, move.to);
+    // Removing it loses nothing, because rmdir fails unless the directory is empty. If it is the
+    // source, the rename was made before a crash.
+    if (renamed.code() == Code::kAlreadyExists && files.RemoveDirectory(usual).ok()) {
+      renamed = move.to == usual ? files.RenameNew(move.from, move.to) : Status();
     }
     if (renamed.code() == Code::kAlreadyExists) {
       return CreatedAgain(renamed.code(), renamed.message() + ";", usual);
@@ -248,11 +248,12 @@ Status FindLastMove(Files& files, Journal& journal) {
   const Move& next = journal.moves[journal.moved];
   WARDEN_ASSIGN_OR_RETURN(const bool is_left, Exists(files, next.from));
   WARDEN_ASSIGN_OR_RETURN(const bool is_made, Exists(files, next.to));
-  if (is_left && is_made && !IsOfNewData(journal, next)) {
+  const bool is_recreated = is_left && is_made && !IsOfNewData(journal, next);
+  if (is_recreated && !files.RemoveDirectory(next.from).ok()) {
     return CreatedAgain(Code::kFailedPrecondition,
                         "the old data is in " + next.to.string() + ", and", next.from);
   }
-  if (!is_left && is_made) ++journal.moved;
+  if (is_recreated || (!is_left && is_made)) ++journal.moved;
   return {};
 }
 

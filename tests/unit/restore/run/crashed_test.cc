@@ -57,7 +57,7 @@ TEST_F(CrashedTest, CountsWhatOnlyTheLogHas) {
       LogWith({40, 50}));
   const std::string text = TextOf(kOwnDatabase, 20);
   EXPECT_TRUE(testing::HasParts(text, {"/disk/etcd/member/wal", " 3 "}));
-  for (const char* part : {" /disk/etcd ", "--force-new-cluster", "snapshot save"}) {
+  for (const char* part : {" /disk/etcd,", "snapshot salvage"}) {
     EXPECT_NE(text.find(part), std::string::npos) << part;
   }
   EXPECT_EQ(TextOf(kOwnDatabase, 50), "") << "the file has all of it";
@@ -65,8 +65,8 @@ TEST_F(CrashedTest, CountsWhatOnlyTheLogHas) {
 }
 
 TEST_F(CrashedTest, CannotTellWithoutTheLog) {
-  EXPECT_TRUE(testing::HasParts(TextOf(kOwnDatabase, 1), {"(member/wal)", "--force-new-cluster"}));
-  EXPECT_TRUE(testing::HasParts(TextOf("/copied/db", 1), {"(member/wal)", "--force-new-cluster"}));
+  EXPECT_TRUE(testing::HasParts(TextOf(kOwnDatabase, 1), {"(member/wal)", "snapshot salvage"}));
+  EXPECT_TRUE(testing::HasParts(TextOf("/copied/db", 1), {"(member/wal)", "snapshot salvage"}));
 }
 
 // A new leader can replace the last entries of a leader that lost its quorum.

@@ -210,6 +210,25 @@ TEST(Moves, NameWhatWasMadeAnew) {
   }
 }
 
+TEST(Moves, ContinueAfterACrashIfTheDirectoryWasRecreatedEmpty) {
+  const MemberDirectories place{.name = "a", .data_dir = "/d/etcd", .wal_dir = {}};
+  const OldData old{.is_there = true};
+  for (const bool is_undo : {false, true}) {
+    MemoryFiles files;
+    Journal journal{.id = kId, .member = "a", .data_dir = place.data_dir};
+    journal.staging = StagingOf(kId, place, old);
+    journal.moves = *PlanMoves(files, kId, place, old);
+    Put(files, journal.moves[0].to / "member/snap/db", "old");
+    Put(files, journal.staging.data_dir / "member/snap/db", "new");
+    ASSERT_TRUE(files.MakeDirectories(place.data_dir).ok());
+
+    ASSERT_TRUE((is_undo ? FindLastMove(files, journal) : MakeMoves(files, journal)).ok());
+    EXPECT_EQ(journal.moved, is_undo ? 1U : 2U);
+    ASSERT_TRUE(TakeBackMoves(files, journal).ok());
+    EXPECT_EQ(*files.ReadAll("/d/etcd/member/snap/db", 10), "old");
+  }
+}
+
 TEST(Moves, ReplaceNothing) {
   MemoryFiles files;
   Put(files, "/d/new/file", "new");
