@@ -36,6 +36,13 @@ Status ExplainFailedStart(const MemberFacts& member, const StartResult& start) {
           AdviseOnFailedStart(member, start.end->cause)};
 }
 
+// A given plan can list the member at another URL than the one that its host had.
+const LiveMember* FindInOwnView(const LiveView& view, const MemberFacts& member) {
+  const Member& own = member.host_facts.value().member;
+  if (const LiveMember* live = view.Find(own)) return live;
+  return view.Find({.name = own.name});
+}
+
 // Why the member does not count as working in this view.
 Status ExplainNotWorking(const LiveView& view, const LiveMember* live) {
   const Status& why = live == nullptr ? view.failure : live->fault;
@@ -95,7 +102,7 @@ Status AwaitMember(AgentPool& agents, std::size_t index, SteadyTime end, const E
   std::string printed;
   while (!env.stop.stop_requested()) {
     WARDEN_ASSIGN_OR_RETURN(const auto view, agents.AskFor<LiveView>(index, {.step = Step::kAsk}));
-    const LiveMember* live = view.Find(member.host_facts.value().member);
+    const LiveMember* live = FindInOwnView(view, member);
     if (live != nullptr && live->works) return {};
     const bool is_late = env.clock.Steady() >= end;
     WARDEN_ASSIGN_OR_RETURN(const auto start,
@@ -174,7 +181,7 @@ Status CheckNoProblemRemains(AgentPool& agents, std::size_t member, const Env& e
   }));
   if (env.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
   const auto find_working = [&](std::size_t i) -> const LiveMember* {
-    const LiveMember* live = views[i].Find(agents.member(i).host_facts.value().member);
+    const LiveMember* live = FindInOwnView(views[i], agents.member(i));
     return live != nullptr && live->works ? live : nullptr;
   };
   const std::string name = agents.member(member).Label();
