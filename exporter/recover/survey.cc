@@ -289,6 +289,9 @@ class Surveyor {
           FindIn(listed, each.member) != nullptr) {
         continue;
       }
+      // A cluster that lists one of our members is no stranger, but the other side of a split.
+      const auto is_ours = [&](const Member& other) { return FindIn(listed, other) != nullptr; };
+      if (std::ranges::any_of(each.host_facts.value().data.members, is_ours)) continue;
       each.failure = Refusal("its host has data from another cluster, " +
                              FormatId(history.cluster_id.value_or(0)));
       each.host_facts.reset();
