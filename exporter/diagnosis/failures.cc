@@ -335,6 +335,25 @@ void AddFailure(const Context& context, const ObservedMember& observed) {
   context.AddFault(observed, std::move(finding));
 }
 
+// The cluster with most endpoints counts as the main one, but it may be the one without the data.
+Finding DescribeForeignEndpoint(const Context& context, const etcd::EndpointView& endpoint) {
+  Finding finding{
+      .cause = Cause::kWrongCluster,
+      .found = "belongs to another cluster, " + FormatId(etcd::IdentityOf(endpoint)->cluster_id),
+      .alert = "EtcdEndpointWrongCluster"};
+  const auto main = etcd::StatusByMember(context.evidence.view, context.verdict.cluster_id);
+  const auto is_behind = [&](const auto& each) {
+    return each.second->status.value->revision < endpoint.status.value->revision;
+  };
+  if (endpoint.status.ok() && !main.empty() && std::ranges::all_of(main, is_behind)) {
+    finding.found += ", which has a higher revision than the other endpoints";
+    finding.advice = {"it may have the data that you need; compare both clusters with ",
+                      {"recover", {"--dry-run"}},
+                      " before you stop or wipe a member"};
+  }
+  return finding;
+}
+
 // Adds the faults of a server that answers but is in no member list, or refuses to show itself.
 void AddOutsider(const Context& context, const ObservedMember& observed) {
   const etcd::EndpointView& endpoint_view = *observed.endpoint_view;
@@ -349,10 +368,7 @@ void AddOutsider(const Context& context, const ObservedMember& observed) {
                                                  {"doctor"}, " checks the user"),
                                 .alert = "EtcdWardenAuthFailing"});
   } else if (observed.is_foreign) {
-    context.AddFault(observed, {.cause = Cause::kWrongCluster,
-                                .found = "belongs to another cluster, " +
-                                         FormatId(etcd::IdentityOf(endpoint_view)->cluster_id),
-                                .alert = "EtcdEndpointWrongCluster"});
+    context.AddFault(observed, DescribeForeignEndpoint(context, endpoint_view));
   } else if (endpoint_view.status.ok() && !observed.member.listed && !context.verdict.is_kine) {
     const bool has_failed = endpoint_view.member_list && endpoint_view.member_list->error;
     context.AddFault(observed,
