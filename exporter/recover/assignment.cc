@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "exporter/base/resolver.h"
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/recover/distribution_steps.h"
@@ -12,6 +13,11 @@ namespace {
 
 bool HasAny(const std::vector<std::string>& urls, const std::vector<std::string>& wanted) {
   return std::ranges::find_first_of(urls, wanted) != urls.end();
+}
+
+std::string AdviseOnNetwork(const LiveView& view) {
+  if (view.unresolved.empty()) return "check the network and the firewall";
+  return "make the names in " + Join(view.unresolved, ", ") + " resolve there (DNS or /etc/hosts)";
 }
 
 class Assigner {
@@ -135,14 +141,17 @@ class Assigner {
     };
     return !options_.ignores_network && std::ranges::any_of(all_, is_other) &&
            std::ranges::all_of(all_, [&](const MemberFacts& each) {
-             return !is_other(each) || HasAny(each.member.peer_urls, all_[own].view.silent);
+             // The name of a pod or container resolves only while it runs.
+             const LiveView& view = all_[own].view;
+             return !is_other(each) || HasAny(each.member.peer_urls, view.silent) ||
+                    (!survey_.has_workload && HasAny(each.member.peer_urls, view.unresolved));
            });
   }
 
   bool RefuseIfCutOff(std::size_t i) {
     if (!IsCutOff(i)) return false;
     Refuse(all_[i].Label() + " cannot reach its peers",
-           "check the network and the firewall, or add --ignore address");
+           AdviseOnNetwork(all_[i].view) + ", or add --ignore address");
     return true;
   }
 
@@ -223,6 +232,12 @@ class Assigner {
     if (!options_.uses_ssh) return otherwise;
     const std::string correct =
         "set the SSH target with --host " + ShellWord(member.Label()) + "=SSH-TARGET";
+    // Such a host is probably running, so --gone is no first step.
+    if (member.failure.Is(kHostLookupFailed)) {
+      return Remedy("make its name resolve (DNS or /etc/hosts), or " + correct +
+                    ". If the name was removed with the host, ")
+          .Then(otherwise);
+    }
     if (!member.failure.Is(kNoEtcdOnHost)) {
       return Remedy("fix SSH access, " + correct + ", or ").Then(otherwise);
     }
@@ -267,7 +282,7 @@ class Assigner {
     if (!cut.empty()) {
       Refuse(member.Label() + " is running with intact data, but cannot reach the peer URL of " +
                  survey_.LabelsOf(cut),
-             "check the network and the firewall");
+             AdviseOnNetwork(member.view));
     } else if (live == nullptr) {
       Refuse(member.Label() + " is running with intact data, but is not responding: " +
                  member.view.failure.message(),

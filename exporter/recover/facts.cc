@@ -172,6 +172,7 @@ void LiveView::ListFields(RecordFields& fields) {
   fields("failure", failure);
   fields("listening", listening);
   fields("silent", silent);
+  fields("unresolved", unresolved);
   fields("obstacles", obstacles);
   fields("certificate", certificate);
   fields("restart_loop", restart_loop, Presence::kAdded);

@@ -285,6 +285,11 @@ void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members, co
   const auto listeners = restore::AskUrls(conditions.other_peer_urls, env);
   if (listeners.ok()) view.listening = listeners->answered;
   if (listeners.ok()) view.silent = listeners->silent;
+  for (const std::string& url : conditions.other_peer_urls) {
+    if (!listeners.ok() || listeners->unknown.empty()) break;
+    const auto answer = machine::AskAddress(env.resolver, url, env.After(kAskTimeout));
+    if (answer.status().Is(kHostLookupFailed)) view.unresolved.push_back(url);
+  }
   for (const Finding& each : machine::CheckStart(etcd, conditions, env)) {
     if (each.subject == machine::kCertificateCheck) {
       view.certificate = etcd.peer_cert_file.empty() && each.severity == Severity::kOk

@@ -8,6 +8,7 @@
 
 #include "exporter/base/deployment.h"
 #include "exporter/base/environment.h"
+#include "exporter/base/resolver.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
@@ -151,11 +152,12 @@ Status Connection::End(const Status& failure) {
   std::vector<std::string_view> lines = Split(Trim(ended->errors), '\n');
   // kubectl adds this line to the words of the program.
   if (lines.size() > 1 && lines.back().starts_with("command terminated with")) lines.pop_back();
-  const bool is_unreachable = Trim(lines.back()).starts_with("ssh: connect to host ");
-  return {Code::kUnavailable,
-          ToSingleLine(Trim(lines.back())),
-          {},
-          is_unreachable ? kHostUnreachable : ErrorReason()};
+  const std::string_view last = Trim(lines.back());
+  ErrorReason reason;
+  // adapter: ssh has one exit code for all its failures.
+  if (last.starts_with("ssh: connect to host ")) reason = kHostUnreachable;
+  if (last.starts_with("ssh: Could not resolve hostname ")) reason = kHostLookupFailed;
+  return {Code::kUnavailable, ToSingleLine(last), {}, reason};
 }
 
 }  // namespace warden::remote

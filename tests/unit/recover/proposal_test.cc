@@ -1,6 +1,7 @@
 // What `recover` tells the operator about split clusters, moved members and lost data.
 #include <gtest/gtest.h>
 
+#include "exporter/base/resolver.h"
 #include "exporter/base/wording.h"
 #include "exporter/recover/distribution_steps.h"
 #include "exporter/recover/look.h"
@@ -45,6 +46,29 @@ TEST_F(ProposalTest, ASplitClusterIsRebuiltFromTheChosenMemberAtTheConfiguredAdd
 
   survey.members[0].salvage.database_failure = Refusal("no snapshot");
   EXPECT_TRUE(Says(survey, "FAULT  --from-member a: no snapshot", {.from_member = "a"}));
+}
+
+TEST_F(ProposalTest, ASecondClusterBlocksEveryMethodUntilItsHostsAreSpecified) {
+  world_.members[1] =
+      world_.members[2] = {.log = Continue({}, 100, 1), .cluster_id = 0xB, .works = true};
+  for (const bool works : {true, false}) {
+    world_.members[0].works = works;
+    ClusterSurvey survey = Observe(world_);
+    survey.members[0].host_facts.value().data.members.resize(1);
+    if (works) survey.members[0].view.members.resize(1);
+    for (MemberFacts& each : survey.members) {
+      each.is_configured = false;
+      each.host = "host-" + each.member.name;
+    }
+    EXPECT_TRUE(Says(survey, "recover --from-member a --host b=host-b --host c=host-c`",
+                     {.from_member = "a"}));
+    EXPECT_FALSE(outcome_.proposal.changes());
+    EXPECT_TRUE(outcome_.proposal.losses.empty());
+
+    survey.members[1].is_named = survey.members[2].is_named = true;
+    EXPECT_FALSE(Says(survey, "FAULT", {.from_member = "a"}));
+    EXPECT_EQ(outcome_.proposal.strategy, works ? "replace" : "rebuild");
+  }
 }
 
 TEST_F(ProposalTest, AnOnlyMemberWithANewAddressNeedsOnlyAnUpdate) {
@@ -139,6 +163,27 @@ TEST_F(ProposalTest, CrashedContainersAreNotMistakenForAFirewall) {
 
   survey.has_workload = true;
   EXPECT_EQ(Recover(world_, survey).proposal.strategy, "rebuild");
+}
+
+TEST_F(ProposalTest, NamesThatDoNotResolveAreNeitherAFirewallNorAnAccessProblem) {
+  for (ModelMember& each : world_.members) each.works = false;
+  ClusterSurvey survey = Observe(world_);
+  for (MemberFacts& each : survey.members) {
+    each.host_facts.value().is_running = true;
+    each.view.unresolved = {"http://a", "http://b", "http://c"};
+  }
+  for (const char* source : {"", "a"}) {
+    EXPECT_TRUE(Says(survey, "/etc/hosts", {.from_member = source}));
+    EXPECT_FALSE(Says(survey, "firewall", {.from_member = source}));
+    EXPECT_FALSE(outcome_.proposal.changes());
+  }
+
+  world_.members[1].damage = world_.members[2].damage = Damage::kOffline;
+  survey = Observe(world_);
+  for (MemberFacts& each : survey.members)
+    each.failure = each.failure.WithReason(kHostLookupFailed);
+  EXPECT_TRUE(Says(survey, "/etc/hosts"));
+  EXPECT_FALSE(Says(survey, "SSH access"));
 }
 
 TEST_F(ProposalTest, AFailedRehearsalIsNotCalledReady) {
