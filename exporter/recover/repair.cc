@@ -13,8 +13,7 @@ constexpr Seconds kStartTime{120};
 constexpr Seconds kBetweenNotices{15};
 constexpr Seconds kLastCheckTime{30};
 
-// Another run has a new plan only if the data is to blame. Otherwise it refuses to start etcd
-// again.
+// Another run has a new plan only if the data is to blame.
 Remedy AdviseOnFailedStart(const MemberFacts& member, machine::EndCause cause) {
   if (NeedsOperator(cause)) return AdviseOnEnd(cause, member.Label());
   using machine::EndCause;
