@@ -35,7 +35,7 @@ set(warden_tier_ci
   "integration\\.(init_service|routes)"
   # Guards against data loss that take little CPU time.
   "integration\\.(copy_guards|destination|restore_misuse|retention|(data_loss|member_changes)_3_4)"
-  "integration\\.(divergence|pasted_times|recoverability)"
+  "integration\\.(divergence|pasted_times|recover_repairs|recoverability)"
   "power_cuts\\.seeds"
   "integration\\.(backup_delete|control_plane_files|standard_tools)"
   change_form
