@@ -262,38 +262,31 @@ Status AgentPool::RunOnAll(const std::string& title, const Indexes& members,
   });
 }
 
-void AgentPool::Relay(std::size_t index, const ParsedJson& head, StepFilter& filter) {
+std::string AgentPool::Relay(std::size_t index, const ParsedJson& head, bool shows_steps) {
   const std::optional<std::string> note = FindString(head, "note");
   const std::optional<std::string> detail = FindString(head, "detail");
   const std::string step = detail.value_or(FindString(head, "step").value_or(""));
-  const std::string line = "  " + member(index).Label() + ": " + note.value_or(step);
+  std::string line = "  " + member(index).Label() + ": " + note.value_or(step);
   const MutexLock lock(mutex_);
   transcript_.push_back(FormatTime(env_.clock.Now()) + " " + line);
-  if (note || (filter.shows_steps && !detail)) {
+  if (note || (shows_steps && !detail)) {
     env_.progress.Step(line);
-  } else if (filter.shows_steps) {
+  } else if (shows_steps) {
     env_.progress.Detail(line);
   } else if (!detail) {
-    filter.last_hidden = line;
+    return line;
   }
-}
-
-void AgentPool::RevealSteps(StepFilter& filter) {
-  const MutexLock lock(mutex_);
-  filter.shows_steps = true;
-  if (!filter.last_hidden.empty()) env_.progress.Step(filter.last_hidden);
+  return "";
 }
 
 Result<ParsedJson> AgentPool::Exchange(std::size_t index, const AgentRequest& request,
                                        const Call& call) {
   remote::Connection& connection = *connections_[index];
   remote::Link& link = connection.link();
-  // If a change takes long, the agent's steps show what it is waiting for.
-  StepFilter filter{.shows_steps = call.shows_steps};
-  std::optional<WaitNotice> notice;
+  // A hidden step of a change is shown if it takes long, to say what the host is waiting for.
   constexpr std::array kChanges = {Step::kStart, Step::kRemove, Step::kReplace, Step::kAdvance,
                                    Step::kUndo};
-  if (std::ranges::count(kChanges, request.step) > 0) notice.emplace([&] { RevealSteps(filter); });
+  std::optional<WaitNotice> notice;
   Status status = link.Send(WriteRecord(request));
   if (status.ok() && call.send) status = call.send(link);
   if (status.ok() && !call.receive.empty()) status = link.ReceiveFile(env_.files, call.receive);
@@ -303,7 +296,12 @@ Result<ParsedJson> AgentPool::Exchange(std::size_t index, const AgentRequest& re
     if (!status.ok()) break;
     if (const ParsedJson* result = FindField(message->head, "result")) return *result;
     if (!message->head.contains("control") && !message->head.contains("format")) {
-      Relay(index, message->head, filter);
+      std::string hidden = Relay(index, message->head, call.shows_steps);
+      if (hidden.empty() || std::ranges::count(kChanges, request.step) == 0) continue;
+      notice.emplace([this, line = std::move(hidden)] {
+        const MutexLock lock(mutex_);
+        env_.progress.Step(line);
+      });
       continue;
     }
     const Result<std::string> output = AnswerAgent(index, message->head);

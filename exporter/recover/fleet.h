@@ -95,13 +95,9 @@ class AgentPool {
   Result<std::string> AnswerAgent(std::size_t index, const ParsedJson& head)
       WARDEN_EXCLUDES(mutex_);
   Result<ParsedJson> Exchange(std::size_t index, const AgentRequest& request, const Call& call);
-  // Which of an agent's steps the operator sees during one request. Guarded by `mutex_`.
-  struct StepFilter {
-    bool shows_steps = false;
-    std::string last_hidden = {};
-  };
-  void Relay(std::size_t index, const ParsedJson& head, StepFilter& filter) WARDEN_EXCLUDES(mutex_);
-  void RevealSteps(StepFilter& filter) WARDEN_EXCLUDES(mutex_);
+  // Returns the line if it is a step that was not shown.
+  std::string Relay(std::size_t index, const ParsedJson& head, bool shows_steps)
+      WARDEN_EXCLUDES(mutex_);
 
   const Options& options_;
   const std::string version_;
