@@ -203,7 +203,8 @@ class Names(RepairTest):
         self.kill(cluster)
         self.provide("ssh", "echo 'ssh: Could not resolve hostname node-2: no name' >&2; exit 255")
         hosts = ("--host=etcd-2=node-2", "--host=etcd-3=node-3")
-        output = self.warden("recover", "--yes", *hosts, *cluster.client_flags(), code=1)
+        target = cluster.client_flags(cluster.endpoints[:1])
+        output = self.warden("recover", "--yes", *hosts, *target, code=1)
         self.assertIn("/etc/hosts", output)
         self.assertNotIn("fix SSH access", output)
 
