@@ -234,8 +234,7 @@ class Assigner {
         "set the SSH target with --host " + ShellWord(member.Label()) + "=SSH-TARGET";
     // Such a host is probably running, so --gone is no first step.
     if (member.failure.Is(kHostLookupFailed)) {
-      return Remedy("make its name resolve (DNS or /etc/hosts), or " + correct +
-                    ". If the name was removed with the host, ")
+      return Remedy("make its name resolve (DNS or /etc/hosts), or " + correct + ". Otherwise, ")
           .Then(otherwise);
     }
     if (!member.failure.Is(kNoEtcdOnHost)) {
