@@ -249,14 +249,12 @@ std::string DescribeKeptState(const ClusterSurvey& survey, const Decision& decis
 
 void ApplyGuard(const ClusterSurvey& survey, const Decision& decision,
                 const DecisionOptions& options, Proposal& proposal) {
+  // While both clusters keep running, nothing is discarded. The obstacle leads to the real plan.
+  if (!proposal.changes() && !FindSecondCluster(survey, decision).empty()) return;
   std::vector<std::string> newer;
   bool goes_back = false;
   bool is_certain = false;
-  const Indexes second = FindSecondCluster(survey, decision);
   for (const Loss& loss : FindLosses(survey, decision.kept)) {
-    // A cluster that keeps running loses nothing, and is an obstacle of its own.
-    const auto is_copy = [&](std::size_t i) { return survey.members[i].Label() == loss.copy; };
-    if (!proposal.changes() && std::ranges::any_of(second, is_copy)) continue;
     // The findings already name an old member whose machine was not reached.
     if (loss.unreached && decision.members[*loss.unreached].condition == Condition::kNotMember)
       continue;

@@ -57,8 +57,7 @@ std::optional<Finding> RemarkOnLog(Files& files, const Path& database, std::uint
                                  : "if the member crashed, its WAL (member/wal) has acknowledged "
                                    "writes that this file lacks, and this restore loses them";
   const std::string directory = is_in_place ? data_dir.string() : "its data directory";
-  return PlanRisk("log", what + ". To keep them, run `etcd-warden snapshot salvage` on " +
-                             directory +
+  return PlanRisk("log", what + ". To keep them, run `snapshot salvage` on " + directory +
                              ", and restore the resulting snapshot instead (after "
                              "this restore, run `restore undo` first)");
 }
