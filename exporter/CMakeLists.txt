@@ -298,7 +298,7 @@ warden_module(recover
           member_data.cc member_steps.cc planning.cc progress_of_restore.cc proposal.cc readiness.cc recovery.cc
           rehearsal.cc repair.cc request.cc later_writes.cc salvage.cc salvage_notes.cc salvage_result.cc salvager.cc
           sampler.cc situation.cc stages.cc stored.cc survey.cc
-          host_comparison.cc
+          host_comparison.cc non_members.cc
   LIBRARIES PkgConfig::CRYPT)
 
 warden_module(health

@@ -257,19 +257,12 @@ class ServiceNode final : public TextNode {
   Status Stop() override {
     context().env.progress.Step("stop " + etcd().source);
     WARDEN_RETURN_IF_ERROR(Systemctl({"stop", etcd().source}, context().env.stop));
-    const SteadyTime end = context().env.clock.Steady() + context().timeout;
     const Path database = datadir::DatabaseIn(etcd().data_dir);
-    while (true) {
+    const auto find_lock = [&]() -> Result<std::string> {
       WARDEN_ASSIGN_OR_RETURN(const auto locked, IfPresent(context().env.files.IsLocked(database)));
-      if (locked != true) return {};
-      if (context().env.stop.stop_requested()) return {Code::kCancelled, "stop etcd: interrupted"};
-      if (context().env.clock.Steady() >= end) {
-        return {Code::kDeadlineExceeded,
-                "stop " + etcd().source + ": a process still locks " + database.string(),
-                "stop this process"};
-      }
-      Pause(kPause, context().env.stop);
-    }
+      return locked == true ? "a process still locks " + database.string() : "";
+    };
+    return WaitFor(context(), find_lock, "stop this process").WithContext("stop " + etcd().source);
   }
   // Also after an interruption: then the old etcd must run again.
   Status Start() override {
@@ -277,6 +270,13 @@ class ServiceNode final : public TextNode {
     WARDEN_RETURN_IF_ERROR(Reload());
     // A service that failed too often would not start.
     Systemctl({"reset-failed", etcd().source}, {}).IgnoreError("it may not have failed at all");
+    const auto state =
+        ReadOutput({"systemctl", "show", "--property=UnitFileState", etcd().source}, Seconds(10))
+            .IgnoreError("it only adds a warning");
+    if (state && Trim(*state) == "UnitFileState=disabled") {
+      context().env.progress.Note("the unit is disabled; run `systemctl enable " +
+                                  ShellWord(etcd().source) + "` there so that it starts at boot");
+    }
     // As a learner, etcd reports to systemd only when it has all data.
     return Systemctl({"--no-block", "start", etcd().source}, {});
   }

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <thread>
 #include <utility>
 
@@ -106,6 +107,7 @@ Status AgentPool::Connect(std::size_t index) {
   const WaitNotice notice = AnnounceWait(index, "connecting and inspecting its data");
   MemberFacts& facts = survey_.members[index];
   WARDEN_ASSIGN_OR_RETURN(auto workload, StartAgent(index));
+  connections_[index]->ForwardInterrupt(env_.stop);
   const AgentRequest identify{
       .step = Step::kIdentify, .member = facts.member, .workload = std::move(workload)};
   WARDEN_ASSIGN_OR_RETURN(const ParsedJson found, Exchange(index, identify, Call()));
@@ -246,36 +248,45 @@ Status AgentPool::Begin(const std::string& title) {
 }
 
 Status AgentPool::RunOnAll(const std::string& title, const Indexes& members,
-                           const std::function<Status(std::size_t)>& action) {
+                           const std::function<Status(std::size_t)>& action, const char* outcome) {
   WARDEN_RETURN_IF_ERROR(Begin(title));
   const SteadyTime began = env_.clock.Steady();
   return ForAll(members, [&](std::size_t i) {
     Status done = action(i);
     const auto took = std::chrono::ceil<Seconds>(env_.clock.Steady() - began);
-    Print("  " + member(i).Label() + (done.ok() ? ": done in " : ": FAILED after ") +
-          FormatDuration(took));
+    const std::string failed = done.code() == Code::kCancelled ? "interrupted" : "FAILED";
+    Print(fmt::format("  {}: {} {}", member(i).Label(),
+                      done.ok() ? std::string(outcome) + " in" : failed + " after",
+                      FormatDuration(took)));
     return done;
   });
 }
 
-void AgentPool::Relay(std::size_t index, const ParsedJson& head, bool shows_steps) {
+std::string AgentPool::Relay(std::size_t index, const ParsedJson& head, bool shows_steps) {
   const std::optional<std::string> note = FindString(head, "note");
   const std::optional<std::string> detail = FindString(head, "detail");
   const std::string step = detail.value_or(FindString(head, "step").value_or(""));
-  const std::string line = "  " + member(index).Label() + ": " + note.value_or(step);
+  std::string line = "  " + member(index).Label() + ": " + note.value_or(step);
   const MutexLock lock(mutex_);
   transcript_.push_back(FormatTime(env_.clock.Now()) + " " + line);
   if (note || (shows_steps && !detail)) {
     env_.progress.Step(line);
   } else if (shows_steps) {
     env_.progress.Detail(line);
+  } else if (!detail) {
+    return line;
   }
+  return "";
 }
 
 Result<ParsedJson> AgentPool::Exchange(std::size_t index, const AgentRequest& request,
                                        const Call& call) {
   remote::Connection& connection = *connections_[index];
   remote::Link& link = connection.link();
+  // A hidden step of a change is shown if it takes long, to say what the host is waiting for.
+  constexpr std::array kChanges = {Step::kStart, Step::kRemove, Step::kReplace, Step::kAdvance,
+                                   Step::kUndo};
+  std::optional<WaitNotice> notice;
   Status status = link.Send(WriteRecord(request));
   if (status.ok() && call.send) status = call.send(link);
   if (status.ok() && !call.receive.empty()) status = link.ReceiveFile(env_.files, call.receive);
@@ -285,7 +296,12 @@ Result<ParsedJson> AgentPool::Exchange(std::size_t index, const AgentRequest& re
     if (!status.ok()) break;
     if (const ParsedJson* result = FindField(message->head, "result")) return *result;
     if (!message->head.contains("control") && !message->head.contains("format")) {
-      Relay(index, message->head, call.shows_steps);
+      std::string hidden = Relay(index, message->head, call.shows_steps);
+      if (hidden.empty() || std::ranges::count(kChanges, request.step) == 0) continue;
+      notice.emplace([this, line = std::move(hidden)] {
+        const MutexLock lock(mutex_);
+        env_.progress.Step(line);
+      });
       continue;
     }
     const Result<std::string> output = AnswerAgent(index, message->head);
@@ -325,6 +341,7 @@ Status AgentPool::ForAll(const Indexes& members, const std::function<Status(std:
   std::vector<std::string> causes;
   std::vector<Remedy> remedies;
   std::ranges::transform(outcomes, std::back_inserter(causes), &Status::cause);
+  causes.erase(std::unique(causes.begin(), causes.end()), causes.end());
   std::ranges::transform(outcomes, std::back_inserter(remedies), &Status::remedy);
   return outcomes.front().WithCause(Join(causes, ". ")).WithRemedy(upkeep::JoinRemedies(remedies));
 }

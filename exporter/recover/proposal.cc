@@ -4,13 +4,13 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 #include <utility>
 
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/recover/host_comparison.h"
+#include "exporter/recover/non_members.h"
 #include "exporter/recover/salvage_notes.h"
 #include "exporter/upkeep/guard.h"
 
@@ -109,10 +109,7 @@ void AddFindings(const ClusterSurvey& survey, const Decision& decision, Proposal
     const Condition condition = decision.members[i].condition;
     const std::string name = member.Label();
     if (condition == Condition::kNotMember) {
-      const char* source = member.is_configured ? "the configuration" : "an old list";
-      const std::string advice = "; to add it, pass --host " + ShellWord(name) + "=SSH-TARGET";
-      add(name + " is not in the cluster, but " + source + " includes it" +
-          (member.host_facts ? advice : ""));
+      if (!survey.Works(member)) add(DescribeNonMember(survey, member));
     } else if (condition == Condition::kLost) {
       add(name + ": " + decision.members[i].why);
     } else if (condition == Condition::kWorking && !member.host_facts) {
@@ -162,6 +159,8 @@ std::string DescribeAction(const ClusterSurvey& survey, const Decision& decision
       data = "salvaged data";
     return fmt::format("Rebuild {} from {}'s {}.", all, source.Label(), data);
   }
+  if (plan && !decision.data_directory.empty())
+    return "Restore " + all + " from the data directory " + decision.data_directory + ".";
   if (plan) {
     const bool is_file = !decision.state && plan->snapshot.backup_id.empty() &&
                          !plan->snapshot.file.starts_with("/proc/");
@@ -223,18 +222,29 @@ std::string DescribeKeptState(const ClusterSurvey& survey, const Decision& decis
   }
   const bool works = std::ranges::any_of(
       survey.members, [&](const MemberFacts& each) { return survey.Works(each); });
-  if (!works && IsDamageAccountedFor(survey, decision)) {
-    const bool has_losses = !FindLosses(survey, decision.kept).empty();
-    return text + (has_losses ? "." : ". No known writes will be lost.");
-  }
-  if (!works && survey.members.size() == 1)
-    return text + ". The member may have accepted later writes.";
-  return text + (works ? ". All later writes will be lost, including any made from now on."
+  if (works) return text + ". All later writes will be lost, including any made from now on.";
+  // An empty member may have been wiped. The guard reports the hosts that were not inspected.
+  const auto is_empty = [](const DataCopy& each) {
+    return each.member && each.history.revision && !each.history.has_writes();
+  };
+  const bool has_lost_data = !decision.With({Condition::kLost}).empty() ||
+                             std::ranges::any_of(ListCopies(survey), is_empty);
+  const bool is_accounted_for = IsDamageAccountedFor(survey, decision);
+  if (has_lost_data && !is_accounted_for) {
+    return text + (survey.members.size() == 1
+                       ? ". The member may have accepted later writes."
                        : ". Members that lost their data may have accepted later writes.");
+  }
+  if (decision.strategy == Strategy::kRestore && !is_accounted_for)
+    return text + ". Any later writes will be lost.";
+  const bool has_losses = !FindLosses(survey, decision.kept).empty();
+  return text + (has_losses ? "." : ". No known writes will be lost.");
 }
 
 void ApplyGuard(const ClusterSurvey& survey, const Decision& decision,
                 const DecisionOptions& options, Proposal& proposal) {
+  // While both clusters keep running, nothing is discarded. The obstacle leads to the real plan.
+  if (!proposal.changes() && !FindSecondCluster(survey, decision).empty()) return;
   std::vector<std::string> newer;
   bool goes_back = false;
   bool is_certain = false;
@@ -244,7 +254,7 @@ void ApplyGuard(const ClusterSurvey& survey, const Decision& decision,
       continue;
     if (decision.strategy == Strategy::kNone && !loss.is_certain) {
       proposal.findings.emplace_back(loss.text);
-    } else {
+    } else if (std::ranges::count(proposal.losses, loss.text) == 0) {
       proposal.losses.push_back(loss.text);
     }
     if (loss.needs_choice && !options.has_chosen()) newer.push_back(loss.copy);
@@ -397,41 +407,6 @@ Status ExplainUnreached(const ClusterSurvey& survey, const MemberFacts& member) 
   return member.failure.WithContext("its host could not be inspected")
       .AndRemedy("fix SSH access, or set the SSH target with --host " + ShellWord(member.Label()) +
                  "=SSH-TARGET");
-}
-
-std::string JoinWithOr(const std::vector<std::string>& words) {
-  if (words.size() < 2) return Join(words, "");
-  return Join(std::vector(words.begin(), words.end() - 1), ", ") + " or " + words.back();
-}
-
-void AddReadiness(const ClusterSurvey& survey, const Indexes& members, Proposal& proposal) {
-  for (const std::size_t i : members) {
-    const MemberFacts& member = survey.members[i];
-    const Status unreached = ExplainUnreached(survey, member);
-    std::set<std::string> reported;  // one problem can block several strategies
-    const Readiness ready =
-        member.readiness.value_or(Readiness{{unreached}, {unreached}, {unreached}, {}});
-    std::vector<std::string> passed;
-    std::vector<std::string> failed;
-    const auto judge = [&](const char* method, std::vector<Status> faults,
-                           const std::vector<Status>& more) {
-      faults.insert(faults.end(), more.begin(), more.end());
-      for (const Status& fault : faults) {
-        if (!reported.insert(fault.message()).second) continue;
-        proposal.obstacles.push_back(fault.WithContext(member.Label()));
-      }
-      (faults.empty() ? passed : failed).emplace_back(method);
-    };
-    judge("started", ready.start, {});
-    if (members.size() >= kMembersToReplaceOne) judge("replaced", ready.replace, ready.login);
-    judge("rebuilt", ready.rebuild, ready.login);
-    const std::string result =
-        failed.empty() ? "can be " + JoinWithOr(passed) : "cannot be " + JoinWithOr(failed);
-    proposal.readiness.push_back({fmt::format("{}: {}", member.Label(), result), failed.empty()});
-  }
-  std::ranges::sort(proposal.readiness, {}, &ReadinessLine::text);
-  if (!proposal.obstacles.empty())
-    proposal.action = "The cluster is healthy, but a recovery would fail.";
 }
 
 std::vector<std::string> Describe(const Proposal& proposal, const CommandPrinter& printer) {

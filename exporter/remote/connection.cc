@@ -8,6 +8,7 @@
 
 #include "exporter/base/deployment.h"
 #include "exporter/base/environment.h"
+#include "exporter/base/resolver.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
@@ -130,6 +131,14 @@ Status Connection::Greet(const OwnProgram& program) {
   return {};
 }
 
+// Not a stop callback: a blocked send would keep the signal thread from handling a second Ctrl-C.
+void Connection::ForwardInterrupt(std::stop_token stop) {
+  interrupter_ = std::jthread([this, stop = std::move(stop)](const std::stop_token& end) {
+    while (!end.stop_requested() && !stop.stop_requested()) Pause(kInterruptPoll, end);
+    if (!end.stop_requested()) link_.SendInterrupt().IgnoreError("the request reports the link");
+  });
+}
+
 Status Connection::Explain(const Status& failure) {
   return link_.is_broken() ? End(failure) : failure;
 }
@@ -143,11 +152,12 @@ Status Connection::End(const Status& failure) {
   std::vector<std::string_view> lines = Split(Trim(ended->errors), '\n');
   // kubectl adds this line to the words of the program.
   if (lines.size() > 1 && lines.back().starts_with("command terminated with")) lines.pop_back();
-  const bool is_unreachable = Trim(lines.back()).starts_with("ssh: connect to host ");
-  return {Code::kUnavailable,
-          ToSingleLine(Trim(lines.back())),
-          {},
-          is_unreachable ? kHostUnreachable : ErrorReason()};
+  const std::string_view last = Trim(lines.back());
+  ErrorReason reason;
+  // adapter: ssh has one exit code for all its failures.
+  if (last.starts_with("ssh: connect to host ")) reason = kHostUnreachable;
+  if (last.starts_with("ssh: Could not resolve hostname ")) reason = kHostLookupFailed;
+  return {Code::kUnavailable, ToSingleLine(last), {}, reason};
 }
 
 }  // namespace warden::remote
