@@ -10,6 +10,7 @@
 #include "exporter/base/text.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/offsite/url.h"
+#include "exporter/restore/run/succession.h"
 #include "exporter/setup/destination.h"
 #include "exporter/setup/key_file.h"
 #include "exporter/setup/target.h"
@@ -85,8 +86,8 @@ Result<config::ValidConfig> DestinationFlags::Load(Console& console) {
   const std::string key_file = ValueOf(kKeyFileFlag);
   WARDEN_ASSIGN_OR_RETURN(scratch_, TemporaryDirectory::Create(files_, ScratchDirectory()));
   if (keeps_snapshots_) {
-    kept_ = ScratchDirectory() /
-            ("etcd-warden-fetched-" + backup::MakeId(SystemClock().Now(), std::random_device()()));
+    kept_ = ScratchDirectory() / (restore::kDownloadDirectoryPrefix +
+                                  backup::MakeId(SystemClock().Now(), std::random_device()()));
     WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(kept_));
   }
   const Files::Path directory = keeps_snapshots_ ? kept_ : scratch_->path() / "backups";
