@@ -7,6 +7,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/version.h"
 #include "exporter/datadir/target.h"
+#include "exporter/machine/kubeadm_checks.h"
 #include "exporter/machine/peer_checks.h"
 
 namespace warden::machine {
@@ -112,8 +113,15 @@ Findings CheckStart(const InstalledEtcd& etcd, const StartConditions& conditions
          .subject = kFlagsCheck,
          .found = "only the unit files were read: " + etcd.systemd_failure.message()});
   }
+  const Status pki = CheckKubeadmPki(env.files, etcd.source, etcd.server_tls);
+  if (!pki.ok()) {
+    findings.push_back({.severity = Severity::kError,
+                        .subject = kCertificateCheck,
+                        .found = pki.cause(),
+                        .advice = pki.remedy()});
+  }
   if (conditions.other_peer_urls.empty()) return findings;
-  findings.push_back(CheckPeerCertificate(etcd, env));
+  if (pki.ok()) findings.push_back(CheckPeerCertificate(etcd, env));
   findings.push_back(CheckPeerAddresses(etcd, conditions, env));
   return findings;
 }

@@ -7,6 +7,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
+#include "exporter/machine/kubeadm_checks.h"
 #include "exporter/machine/manual_node.h"
 #include "exporter/machine/preflight.h"
 #include "exporter/recovery_point/snapshot_file.h"
@@ -35,6 +36,10 @@ Status KeepPlan(const Plan& plan, const Env& env) {
 
 // Checks that this etcd would start on the restored data.
 Status CheckStartOf(const machine::InstalledEtcd& etcd, const RunOptions& options, const Env& env) {
+  if (std::ranges::count(options.ignored, std::string_view(machine::kAddressCheck)) == 0) {
+    WARDEN_RETURN_IF_ERROR(
+        machine::CheckPodAddresses(etcd).WithContext("restore " + options.member));
+  }
   machine::StartConditions conditions{.version = std::string(TargetName(options.plan.target))};
   for (const datadir::NewMember& member : options.plan.cluster.members) {
     if (member.name == options.member) continue;

@@ -8,6 +8,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/machine/kubeadm_checks.h"
 
 namespace warden::setup {
 namespace {
@@ -201,8 +202,14 @@ class TargetChooser {
   Result<Target> FromConfig(const std::string& file, const std::string& name) {
     if (file.empty()) return MissingConfigError();
     if (flags_.config_file.empty()) notes_.emplace_back("using " + file);
-    if (const Status loaded = found_.config.status(); !loaded.ok())
+    if (const Status loaded = found_.config.status(); !loaded.ok()) {
+      // The configuration on a kubeadm node refers to the same certificates.
+      for (const EtcdCandidate& each : found_.local) {
+        if (each.tls_files.Is(machine::kLostPki))
+          return loaded.AndRemedy(each.tls_files.cause()).AndRemedy(each.tls_files.remedy());
+      }
       return flags_.config_file.empty() ? ExplainUnusableConfig(loaded) : loaded;
+    }
     Target target{.config_file = file, .is_named = true};
     if (flags_.scope.loads_config) return target;
     WARDEN_ASSIGN_OR_RETURN(const auto* cluster, ChooseCluster(*found_.config, name));

@@ -14,6 +14,7 @@
 #include "exporter/datadir/data_directory.h"
 #include "exporter/etcd/cluster.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/machine/kubeadm_checks.h"
 #include "exporter/recover/database.h"
 #include "exporter/recover/look.h"
 #include "exporter/workload/containers.h"
@@ -109,7 +110,8 @@ class Discovery {
     if (!access) return {};
     if (flags_.etcdctl.ok() && access->endpoint.tls)
       access->tls = MergeTls(flags_.etcdctl->tls, access->tls);
-    return {.access = access, .tls_files = config::CheckTls(access->tls)};
+    const Status pki = machine::CheckKubeadmPki(env_.files, access->source, access->tls);
+    return {.access = access, .tls_files = pki.ok() ? config::CheckTls(access->tls) : pki};
   }
 
   void SearchHost() {
