@@ -149,7 +149,7 @@ warden_module(machine
   LAYER observation
   USES base config datadir etcd kubernetes mvcc
   SOURCES addresses.cc api_server.cc client_access.cc down_etcd.cc startup_failures.cc
-          backup_disk.cc kubelet_limits.cc mounts.cc port_conflict.cc restart_loop.cc
+          backup_disk.cc kubeadm_checks.cc kubelet_limits.cc mounts.cc port_conflict.cc restart_loop.cc
           container.cc control_plane.cc describe.cc etcd_end.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
           join_settings.cc launch.cc listens.cc manifests.cc manual_node.cc member_node.cc peer_checks.cc
           k0s.cc openshift.cc pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc
@@ -288,9 +288,9 @@ warden_module(upkeep
 warden_module(recover
   LAYER procedures
   USES archive backup base bbolt config datadir diagnosis drill etcd machine mvcc offsite recovery_point remote
-       restore salvage snapshot upkeep workload
+       restore salvage snapshot upkeep workload host_files metrics
   SOURCES agent.cc assess.cc assignment.cc backup_records.cc backup_setup.cc copies.cc daemon_agent.cc daemon_client.cc
-          daemon_request.cc daemon_store.cc database.cc
+          daemon_request.cc daemon_store.cc database.cc empty_node.cc lost_control_plane.cc
           decide.cc distribution_steps.cc facts.cc fleet.cc guard.cc handover.cc
           manual_restore.cc remote_replace.cc inspector.cc link_ends.cc look.cc
           member_data.cc member_steps.cc planning.cc progress_of_restore.cc proposal.cc readiness.cc recovery.cc

@@ -20,6 +20,10 @@ struct Extracted {
   std::vector<Remedy> next_steps = {};  // only if `root` is this host's own
 };
 
+// The paths that the static pods among the entries wait for, but that neither exist on this host
+// nor are among the entries. Directories end with a slash.
+std::vector<std::string> ListAbsentMounts(Files& files, const std::vector<TreeEntry>& entries);
+
 // Identical files are left alone, so it can be repeated.
 Result<Extracted> Extract(const std::vector<TreeEntry>& entries, const Files::Path& root,
                           const ExtractOptions& options);

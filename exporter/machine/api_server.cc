@@ -89,7 +89,13 @@ Result<Finding> CheckEncryptedValues(const ApiServerFiles& server, const mvcc::K
 }  // namespace
 
 ApiServerFiles ReadApiServer(Files& files, const Files::Path& manifest) {
-  const Result<std::string> text = files.ReadAll(manifest, kApiServerFileBytesMax);
+  return ReadSavedApiServer(
+      [&](const Files::Path& path) { return files.ReadAll(path, kApiServerFileBytesMax); },
+      manifest);
+}
+
+ApiServerFiles ReadSavedApiServer(const FileReader& read, const Files::Path& manifest) {
+  const Result<std::string> text = read(manifest);
   if (text.status().code() == Code::kNotFound) return {};
   if (!text.ok()) return {.failure = text.error()};
   const Result<StaticPod> pod = ParseStaticPod(*text, "kube-apiserver", manifest);
@@ -102,10 +108,13 @@ ApiServerFiles ReadApiServer(Files& files, const Files::Path& manifest) {
                         .ca_file = path_of("client-ca-file"),
                         .encryption_file = path_of("encryption-provider-config")};
   if (!server.ca_file.empty()) {
-    const Result<std::string> ca = files.ReadAll(server.ca_file, kApiServerFileBytesMax);
+    const Result<std::string> ca = read(server.ca_file);
     if (ca.ok()) server.ca = *ca;
   }
-  server.keys = kubernetes::EncryptionKeys::Read(files, server.encryption_file);
+  if (server.encryption_file.empty()) return server;
+  const Result<std::string> keys = read(server.encryption_file);
+  server.keys = keys.ok() ? kubernetes::EncryptionKeys::Parse(*keys, server.encryption_file)
+                          : Result<kubernetes::EncryptionKeys>(keys.error());
   return server;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <stop_token>
 #include <string>
 
@@ -29,6 +30,10 @@ struct ApiServerFiles {
 
 // Reads the manifest of the static pod, and the two files that it names.
 ApiServerFiles ReadApiServer(Files& files, const Files::Path& manifest = kApiServerManifest);
+// The same for files that are not on this host yet.
+using FileReader = std::function<Result<std::string>(const Files::Path&)>;
+ApiServerFiles ReadSavedApiServer(const FileReader& read,
+                                  const Files::Path& manifest = kApiServerManifest);
 
 // Returns the note that `init`, `doctor` and the plan of a restore show.
 Finding NoteOnApiServer(const ApiServerFiles& server);

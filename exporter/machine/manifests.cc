@@ -61,7 +61,10 @@ Result<InstalledEtcd> DescribePod(const SettingsFiles& files, const Files::Path&
 
 Result<std::vector<Files::Path>> FindManifests(const SettingsFiles& files,
                                                const Files::Path& directory,
-                                               const Files::Path& holding) {
+                                               const InstalledOptions& options) {
+  const Files::Path& holding = options.holding;
+  if (options.edited.contains(directory / kManifestName))
+    return std::vector{directory / kManifestName};
   const auto is_there = [&](const Files::Path& path) { return MayExist(files.files(), path); };
   if (is_there(directory / kManifestName)) return std::vector{directory / kManifestName};
   if (!holding.empty() && is_there(holding / kManifestName))
@@ -77,7 +80,7 @@ Result<std::vector<InstalledEtcd>> FindStaticPods(const SettingsFiles& files,
                                                   const InstalledOptions& options) {
   std::vector<InstalledEtcd> found;
   for (const Files::Path& directory : options.manifests) {
-    WARDEN_ASSIGN_OR_RETURN(const auto manifests, FindManifests(files, directory, options.holding));
+    WARDEN_ASSIGN_OR_RETURN(const auto manifests, FindManifests(files, directory, options));
     for (const Files::Path& manifest : manifests) {
       Result<InstalledEtcd> etcd = DescribePod(files, manifest);
       found.push_back(etcd.ok() ? *std::move(etcd) : UnknownEtcd(manifest.string(), etcd.error()));

@@ -9,6 +9,7 @@
 #include "exporter/base/shell_word.h"
 #include "exporter/base/writable.h"
 #include "exporter/machine/preflight.h"
+#include "exporter/recover/empty_node.h"
 #include "exporter/recover/handover.h"
 
 namespace warden::recover {
@@ -41,6 +42,29 @@ class ManualSteps {
     for (const auto& each : plan_.places) RunOn(each.name, "systemctl start --no-block " + unit);
     RunOn(local_.member.name, check_);
     steps_.push_back({"Start the clients."});
+    return steps_;
+  }
+
+  std::vector<NextStep> ForEmptyNodes(const std::map<std::string, std::string>& file_versions,
+                                      const CommandPrinter& printer) {
+    steps_.push_back(
+        {"Each node also needs rclone, age, the key file and access to the "
+         "destination. Do not start a kubelet before its step, because it would "
+         "start an empty cluster."});
+    for (const auto& [member, version] : file_versions) {
+      if (plan_.PlaceOf(member) == nullptr) continue;
+      RunOn(member, "systemctl disable --now kubelet");
+      RunOn(member, printer({"files extract", {"--id", version, "--output", "/", "--replace"}}));
+      RunOn(member, "systemctl daemon-reload");
+    }
+    RestoreOnAll({});
+    for (const auto& each : plan_.places) RunOn(each.name, "systemctl enable --now kubelet");
+    steps_.push_back(
+        {"The API server takes a minute or two to start. Repeat the next command "
+         "until it succeeds."});
+    const std::string get = fmt::format("kubectl --kubeconfig {} get ", kAdminKubeconfig);
+    RunOn(local_.member.name, get + "--raw /readyz");
+    RunOn(local_.member.name, get + "secrets --all-namespaces");
     return steps_;
   }
 
@@ -114,7 +138,8 @@ bool NeedsManualRestore(const ClusterSurvey& survey, const Decision& decision) {
 
 Status ProposeManualRestore(const ClusterSurvey& survey, const Decision& decision,
                             const restore::Plan& plan, const Options& options, const Env& env,
-                            Proposal& proposal) {
+                            Proposal& proposal,
+                            const std::map<std::string, std::string>& file_versions) {
   proposal.next_steps.clear();
   Indexes own;
   Indexes others;
@@ -151,12 +176,17 @@ Status ProposeManualRestore(const ClusterSurvey& survey, const Decision& decisio
                          .runs_elsewhere = !options.destination_arguments.empty()};
   const HostFacts& host_facts = local.host_facts.value();
   ManualSteps steps(plan, host_facts, env.progress.printer()(check));
-  std::ranges::move(
-      host_facts.source.ends_with(".service") ? steps.ForServices() : steps.ForStaticPods(),
-      std::back_inserter(proposal.next_steps));
-  proposal.AddStep({"If the data is wrong, stop etcd and run ",
-                    {.command = "restore undo", .runs_elsewhere = true},
-                    " on each host."});
+  if (file_versions.empty()) {
+    std::ranges::move(
+        host_facts.source.ends_with(".service") ? steps.ForServices() : steps.ForStaticPods(),
+        std::back_inserter(proposal.next_steps));
+    proposal.AddStep({"If the data is wrong, stop etcd and run ",
+                      {.command = "restore undo", .runs_elsewhere = true},
+                      " on each host."});
+  } else {
+    std::ranges::move(steps.ForEmptyNodes(file_versions, env.progress.printer()),
+                      std::back_inserter(proposal.next_steps));
+  }
   proposal.AddStep("Delete " + ShellWord(proposal.directory) +
                    " on each host, because it contains all of the cluster's secrets.");
   return {};

@@ -2,6 +2,9 @@
 // and lists the commands that the operator runs on each host.
 #pragma once
 
+#include <map>
+#include <string>
+
 #include "exporter/recover/options.h"
 #include "exporter/recover/proposal.h"
 
@@ -12,10 +15,12 @@ inline constexpr const char* kManualStrategy = "manual";
 // Whether the new cluster has a member whose host was not reached.
 bool NeedsManualRestore(const ClusterSurvey& survey, const Decision& decision);
 
-// Turns the proposal of a rebuild or a restore into a manual restore. Changes nothing.
+// Turns the proposal of a rebuild or a restore into a manual restore. Changes nothing. For empty
+// kubeadm nodes, `file_versions` has the ID of each member's saved files.
 Status ProposeManualRestore(const ClusterSurvey& survey, const Decision& decision,
                             const restore::Plan& plan, const Options& options, const Env& env,
-                            Proposal& proposal);
+                            Proposal& proposal,
+                            const std::map<std::string, std::string>& file_versions = {});
 
 // The snapshot is written decrypted, so the other hosts need no keys or credentials.
 Status WriteManualRestore(const restore::Plan& plan, const Options& options, const Env& env);

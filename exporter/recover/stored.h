@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "exporter/recover/backup_store.h"
@@ -27,6 +28,10 @@ class DirectBackupStore final : public BackupStore {
   std::optional<std::int64_t> FindDifference(
       const BackupState& state, const std::vector<mvcc::RecordDigest>& records) override;
   Result<restore::Plan> CreatePlan(restore::PlanOptions wanted, const std::string& daemon) override;
+  // Sets PlanOptions::api_server for all later plans.
+  void SetApiServer(std::optional<machine::ApiServerFiles> saved) {
+    api_server_ = std::move(saved);
+  }
 
  private:
   struct OpenStore {
@@ -67,6 +72,7 @@ class DirectBackupStore final : public BackupStore {
   std::unique_ptr<Options> host_options_;
   std::unique_ptr<DirectBackupStore> host_;
   bool is_latest_on_host_ = false;
+  std::optional<machine::ApiServerFiles> api_server_;
 };
 
 // Removes the states that must not compete with the members' current data. States of an undone

@@ -277,7 +277,9 @@ Status AddClients(const Files::Path& path, const PlanOptions& options,
   if (read.facts.holds_kubernetes) {
     WARDEN_ASSIGN_OR_RETURN(const Findings needs,
                             machine::CheckApiServer(api_server, keys, revision, env.stop));
-    std::ranges::copy(needs, std::back_inserter(read.remarks));
+    // The first finding lists the files that the operator has to restore.
+    read.remarks.insert(read.remarks.end(), needs.begin() + (options.api_server ? 1 : 0),
+                        needs.end());
   }
   if (!read.may_have_claims) return {};
   WARDEN_ASSIGN_OR_RETURN(const auto claims, mvcc::FindClaims(keys, revision, env.stop));
@@ -293,7 +295,8 @@ Result<Plan> CreatePlan(PlanOptions options, const Env& env) {
   if (assumes_data_dirs) wishes.data_dirs.usual = kUsualDataDir;
   // Read the files of the machine before the process has the rights of the catalogue's owner.
   const auto installed = machine::FindInstalled(env.files, machine::ThisMachine());
-  const machine::ApiServerFiles api_server = machine::ReadApiServer(env.files);
+  const machine::ApiServerFiles api_server =
+      options.api_server ? *options.api_server : machine::ReadApiServer(env.files);
   options.source.is_for_restore = true;
   options.source.is_preview = options.is_preview;
   WARDEN_ASSIGN_OR_RETURN(const recovery_point::RecoveryPoint point,
