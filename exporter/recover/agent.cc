@@ -15,7 +15,9 @@
 #include "exporter/base/writable.h"
 #include "exporter/datadir/data_directory.h"
 #include "exporter/machine/client_access.h"
+#include "exporter/machine/kubeadm_checks.h"
 #include "exporter/machine/listens.h"
+#include "exporter/recover/empty_node.h"
 #include "exporter/recover/inspector.h"
 #include "exporter/recover/link_ends.h"
 #include "exporter/recover/member_steps.h"
@@ -121,6 +123,10 @@ class Agent {
       case Step::kReplace:
       case Step::kPreviewReplace:
         return Replace(request, access);
+      case Step::kPreviewFiles: {
+        WARDEN_ASSIGN_OR_RETURN(const FilesPreview preview, EmptyNode().PreviewFiles(link_));
+        return WriteRecord(preview);
+      }
       case Step::kSave:
         return SaveCluster(access);
       default:
@@ -133,6 +139,7 @@ class Agent {
   Files::Path JournalFile() const { return places_.state / "journal.json"; }
   Files::Path AwaitedFile() const { return places_.state / "awaited.json"; }
   Files::Path Work() const { return places_.state / "work"; }
+  EmptyNodeSteps EmptyNode() const { return {etcd_, env_, places_.state / "new-node", timeout_}; }
   SalvageSteps Salvage() const {
     return {etcd_, env_, places_.scratch, timeout_, places_.snapshots};
   }
@@ -180,6 +187,9 @@ class Agent {
         WARDEN_RETURN_IF_ERROR(CheckWriteAccess());
         WARDEN_RETURN_IF_ERROR(CheckRoomForSnapshot(request.journal.value_or(Journal())));
         return steps.Preview(request);
+      case Step::kRestoreFiles:
+        saved_manifest_.clear();
+        return EmptyNode().RestoreFiles(link_);
       case Step::kRecord:
         return Record(request.journal.value_or(Journal()));
       case Step::kCheck:
@@ -188,15 +198,20 @@ class Agent {
         return steps.PreviewUndo(request);
       case Step::kUndo:
         inspector_->NoteStart();
+        if (request.undo_stage == restore::UndoStage::kStart)
+          WARDEN_RETURN_IF_ERROR(EmptyNode().KeepKubeletStopped());
         return steps.Undo(request, journal_.was_running && !request.stays_stopped);
       default:
         if (request.stage == restore::Stage::kStarting) inspector_->NoteStart();
-        return steps.Advance(request);
+        WARDEN_RETURN_IF_ERROR(steps.Advance(request));
+        return request.stage == restore::Stage::kResuming ? EmptyNode().Finish() : Status();
     }
   }
 
   Status FindEtcdOf(const Member& member) {
-    WARDEN_ASSIGN_OR_RETURN(const auto all, machine::FindInstalled(files_, machine::ThisMachine()));
+    machine::InstalledOptions search = machine::ThisMachine();
+    if (!saved_manifest_.empty()) search.edited[machine::kKubeadmEtcdManifest] = saved_manifest_;
+    WARDEN_ASSIGN_OR_RETURN(const auto all, machine::FindInstalled(files_, search));
     WARDEN_ASSIGN_OR_RETURN(etcd_, FindLocalEtcd(member, all));
     return {};
   }
@@ -210,6 +225,7 @@ class Agent {
       return WriteRecord(
           EtcdIdentity{MemberOf(etcd_), etcd_.source, password, !etcd_.server_tls.ca_file.empty()});
     }
+    saved_manifest_ = request.saved_manifest;
     WARDEN_RETURN_IF_ERROR(FindEtcdOf(request.member));
     WARDEN_ASSIGN_OR_RETURN(const std::string boot,
                             files_.ReadAll("/proc/sys/kernel/random/boot_id", 100));
@@ -225,7 +241,7 @@ class Agent {
   Result<Json> Open(const AgentRequest& request) {
     timeout_ = std::chrono::ceil<Milliseconds>(request.timeout);
     places_ = PlacesOf(etcd_);
-    WARDEN_RETURN_IF_ERROR(TakeLock(places_.lock));
+    if (lock_ == nullptr) WARDEN_RETURN_IF_ERROR(TakeLock(places_.lock));
     // An earlier agent can have changed the settings.
     if (!etcd_.supervisor) WARDEN_RETURN_IF_ERROR(FindEtcdOf(MemberOf(etcd_)));
     credentials_ = request.credentials.value_or(Credentials());
@@ -415,6 +431,7 @@ class Agent {
   const Env env_{.files = files_, .progress = progress_, .stop = stop_};
   Milliseconds timeout_{};
   machine::InstalledEtcd etcd_;
+  std::string saved_manifest_;  // used instead of etcd.yaml on an empty node
   etcd::ClusterOptions own_;
   Credentials credentials_;
   std::unique_ptr<HostInspector> inspector_;

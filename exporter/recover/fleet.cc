@@ -106,8 +106,10 @@ Status AgentPool::Connect(std::size_t index) {
   const WaitNotice notice = AnnounceWait(index, "connecting and inspecting its data");
   MemberFacts& facts = survey_.members[index];
   WARDEN_ASSIGN_OR_RETURN(auto workload, StartAgent(index));
-  const AgentRequest identify{
-      .step = Step::kIdentify, .member = facts.member, .workload = std::move(workload)};
+  const AgentRequest identify{.step = Step::kIdentify,
+                              .member = facts.member,
+                              .workload = std::move(workload),
+                              .saved_manifest = facts.saved_manifest};
   WARDEN_ASSIGN_OR_RETURN(const ParsedJson found, Exchange(index, identify, Call()));
   WARDEN_ASSIGN_OR_RETURN(const EtcdIdentity identity, ReadRecord<EtcdIdentity>(found));
   Credentials credentials;

@@ -82,6 +82,8 @@ Result<std::unique_ptr<Recovery>> Recovery::Open(const Options& options, const s
   recovery->backups_.List(survey);
   const WallTime asked = env.clock.Now();
   WARDEN_RETURN_IF_ERROR(SurveyCluster(*recovery->agents_, options, env));
+  WARDEN_RETURN_IF_ERROR(recovery->control_plane_.Inspect());
+  recovery->stored_.SetApiServer(recovery->control_plane_.SavedApiServer());
   if (env.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
   IdentifyMembers(survey.members);
   recovery->stored_.AddLoss(survey, asked);
@@ -227,7 +229,8 @@ Status Recovery::PreviewRestore() {
               .plan = DumpJson(restore::ToJson(plan)),
               .choice = DescribeChoice(options_),
               .arguments = ChoiceArguments(options_)};
-  return RestoreCoordinator(*agents_, options_, env_).Preview(participants_, decision_, journal_);
+  return RestoreCoordinator(*agents_, options_, env_)
+      .Preview(control_plane_.WithoutEmptyNodes(participants_), decision_, journal_);
 }
 
 Status Recovery::CheckReadiness() {
@@ -239,6 +242,7 @@ Status Recovery::CheckReadiness() {
 }
 
 Status Recovery::ProposeNewRecovery() {
+  WARDEN_RETURN_IF_ERROR(control_plane_.obstacle());
   const Status planned = planner_.Run();
   decision_ = planner_.decision();
   if (planned.ok()) plan_ = planner_.plan();
@@ -252,7 +256,8 @@ Status Recovery::ProposeNewRecovery() {
   if (plan_ && proposal_.changes()) {
     WARDEN_RETURN_IF_ERROR(PreviewRestore());
     if (!NeedsManualRestore(agents_->survey(), decision_)) return {};
-    return ProposeManualRestore(agents_->survey(), decision_, *plan_, options_, env_, proposal_);
+    return ProposeManualRestore(agents_->survey(), decision_, *plan_, options_, env_, proposal_,
+                                control_plane_.ListVersions());
   }
   const bool is_healthy = !proposal_.changes() && proposal_.obstacles.empty();
   return is_healthy && options_.is_preview ? CheckReadiness() : Status();
@@ -280,6 +285,7 @@ void Recovery::ProposeRecovery() {
   const bool continues = is_open && !HasLostRestoredData(agents_->survey(), journal_);
   proposal_ = ListFacts(agents_->survey(), decision_);
   const Status proposed = continues ? ProposeContinuation() : ProposeNewRecovery();
+  control_plane_.Describe(proposed.ok() ? decision_.to_restore : Indexes(), proposal_);
   if (is_stuck && (proposal_.changes() || !proposal_.obstacles.empty())) {
     proposal_.findings.emplace_back(
         "The undo of restore " + last_id +
@@ -385,6 +391,7 @@ Status Recovery::RestoreAll() {
   RestoreCoordinator coordinator(*agents_, options_, env_);
   const restore::Plan& plan = plan_.value();
   if (proposal_.strategy != kContinueStrategy) {
+    WARDEN_RETURN_IF_ERROR(control_plane_.RestoreFiles(participants_));
     WARDEN_RETURN_IF_ERROR(
         coordinator.Distribute(participants_, decision_, options_.SnapshotOf(plan), journal_)
             .WithContext("no member was changed"));
@@ -406,7 +413,7 @@ void Recovery::ResumeBackups() {
   if (!described.ok()) {
     agents_->Print("RISK the destination does not know the new cluster: " + described.message());
   }
-  if (options_.daemon) return;
+  if (options_.daemon || control_plane_.has_nodes()) return;
   std::optional<std::uint64_t> replaced;
   if (!described.ok() || !restore::TakesOldPlace(plan)) replaced = plan.snapshot.cluster_id;
   const std::string workload = options_.workload ? options_.workload->Name() : "";

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/recover/lost_control_plane.h"
 #include "exporter/recover/planning.h"
 #include "exporter/recover/proposal.h"
 #include "exporter/recover/stored.h"
@@ -70,6 +71,7 @@ class Recovery {
   DirectBackupStore stored_;
   BackupStore& backups_;  // `stored_` if backups are configured here, otherwise the daemon's
   Planner planner_;
+  LostControlPlane control_plane_{*agents_, options_, env_};
   Decision decision_;
   Proposal proposal_;
   Journal journal_;

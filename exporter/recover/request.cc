@@ -6,7 +6,7 @@
 namespace warden::recover {
 
 std::string_view StepName(Step step) {
-  constexpr std::array<std::string_view, 32> kNames = {"identify",
+  constexpr std::array<std::string_view, 34> kNames = {"identify",
                                                        "open",
                                                        "ask",
                                                        "sample",
@@ -30,6 +30,8 @@ std::string_view StepName(Step step) {
                                                        "send-salvaged",
                                                        "salvage-database",
                                                        "send-snapshot",
+                                                       "preview-files",
+                                                       "restore-files",
                                                        "preview",
                                                        "receive",
                                                        "record",
@@ -91,6 +93,7 @@ void AgentRequest::ListFields(RecordFields& fields) {
   fields("step", Named{step, StepName, Step::kSave});
   fields("member", member);
   fields("workload", workload);
+  fields("saved_manifest", saved_manifest);
   fields("credentials", credentials);
   fields("timeout", timeout);
   fields("members", members);

@@ -42,6 +42,8 @@ enum class Step : std::uint8_t {
   kSendSalvaged,      // sends the snapshot of kSalvage or kSalvagePages before its result
   kSalvageDatabase,   // the same from the database alone
   kSendSnapshot,      // the same from the running etcd
+  kPreviewFiles,      // receives the control plane's files, and returns a FilesPreview
+  kRestoreFiles,      // receives and extracts them
   kPreview,           // runs the preflight of the plan, without the snapshot
   kReceive,           // receives the snapshot, and runs the preflight of the plan
   kRecord,            // stores the journal
@@ -74,6 +76,7 @@ struct AgentRequest {
   Step step = Step::kOpen;
   Member member = {};
   std::optional<machine::WorkloadEtcd> workload = {};  // kIdentify, in a helper
+  std::string saved_manifest = {};                     // kIdentify, on an empty node
   std::optional<Credentials> credentials = {};         // kOpen
   Nanoseconds timeout{};                               // kOpen: for each later step that waits
   Members members = {};                                // the members to query or connect to

@@ -70,6 +70,9 @@ struct MemberFacts {
   bool differs = false;  // it is stopped, and its hash differs from the working members'
   SalvageAttempts salvage = {};
   std::optional<Readiness> readiness = {};
+  // Set for an empty kubeadm node, which gets this etcd.yaml and its certificates only after the
+  // confirmation. Checks of the host's files do not apply to it; see lost_control_plane.h.
+  std::string saved_manifest = {};
 
   std::string Label() const;
   bool IsCalled(const std::string& typed) const;  // matches the name or the ID

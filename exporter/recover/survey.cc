@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "exporter/base/host.h"
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/machine/peer_checks.h"
@@ -327,7 +328,18 @@ class Surveyor {
     if (!has_list && !has_backup) Add(ParseMembers(host_facts.initial_cluster));
   }
 
+  // A reinstalled host has no etcd to recognize it by. If it has only the member's name, its agent
+  // reports that the address has changed.
+  bool IsReinstalledHostOf(const Member& member) const {
+    if (options_.destination_arguments.empty()) return false;
+    const auto is_own = [&](const std::string& url) {
+      return !machine::IsLoopbackUrl(url) && machine::ResolvesToThisHost(url, env_);
+    };
+    return member.name == ToLower(HostName()) || std::ranges::any_of(member.peer_urls, is_own);
+  }
+
   bool IsLocal(const Member& member) const {
+    if (installed_.empty()) return IsReinstalledHostOf(member);
     const auto own = FindLocalEtcd(member, installed_);
     if (!own.ok()) return false;
     if (member.peer_urls.empty()) return ServesAt(*own, member.client_urls);

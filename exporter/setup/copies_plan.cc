@@ -156,6 +156,10 @@ std::string FormatKeyFile(const InitOptions& options, KeyFile keys, const Backup
   if (keys.age_identity.empty() && !choices.age_recipients.empty())
     remarks.emplace_back("Add --identity with your age private key, or add that key below.");
   remarks.emplace_back("`etcd-warden help lost-backup-host` describes the remaining steps.");
+  remarks.emplace_back(
+      "If the control plane's files were backed up, the command also rebuilds empty kubeadm "
+      "nodes.");
+  remarks.emplace_back("`etcd-warden help lost-control-plane` describes how to prepare them.");
   return keys.Format(options.cluster.name,
                      variables + "etcd-warden recover --destination " + ShellWord(choices.remote),
                      remarks);
