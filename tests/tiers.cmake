@@ -37,7 +37,7 @@ set(warden_tier_ci
   "integration\\.(copy_guards|destination|restore_misuse|retention|(data_loss|member_changes)_3_4)"
   "integration\\.(divergence|pasted_times|recoverability)"
   "power_cuts\\.seeds"
-  "integration\\.(backup_delete|control_plane_files|standard_tools)"
+  "integration\\.(backup_delete|control_plane_files|lost_control_plane|standard_tools)"
   change_form
   stalls)
 

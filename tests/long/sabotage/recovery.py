@@ -70,6 +70,7 @@ def _restore(site: Site, cluster: Cluster) -> list[str]:
     for name, path in cluster.installer.programs.items():
         sandbox.install_program(host, name, path)
     cluster.installer.write_kubelet(host)
+    # These are the steps that `recover` combines. It would also need an API server that responds.
     type_command("files", "extract", "latest", "--output=/")
     missing = site.node.list_missing(host)
     type_command("restore", "plan", "latest", "--output=/root/plan.json")

@@ -1,0 +1,235 @@
+#!/usr/bin/env -S python3 -B
+"""The command in recovery.key rebuilds kubeadm nodes that were lost with their disks.
+
+etcd is real, and the API server only listens. The kubelet, systemctl, ssh and kubectl are scripts.
+"""
+
+import base64
+import json
+import os
+import re
+import shlex
+import shutil
+import signal
+import unittest
+from pathlib import Path
+
+from harness.services import enter_namespaces
+from harness.support import BINARY
+
+from lab import credentials, programs, sandbox
+from lab.cluster import Cluster
+from lab.installation import Installation
+from lab.machine import START_LIMIT, Machine, Result, send
+from lab.sandbox import BIN, BRIDGE, NETWORK, TOP, run
+from lab.waiting import wait_until
+from long.sabotage.node_files import ENCRYPTION, NodeFiles
+
+BUCKET = TOP / "bucket"
+KEY_FILE = TOP / "recovery.key"
+KUBELET_CONFIG = "/var/lib/kubelet/config.yaml"
+ENCRYPTION_CONFIG = """\
+apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources: [{resources: [secrets], providers: [{secretbox: {keys: [{name: %s, secret: AAAA}]}}]}]
+"""
+KUBECTL = """\
+test -f /etc/kubernetes/admin.conf || exit 1
+echo "$*" >>/run/kubectl.log
+echo '{"items": [{"data": {"text": "never-printed"}}]}'
+"""
+
+
+def setUpModule() -> None:
+    if os.getpid() != 1:
+        raise unittest.SkipTest(sandbox.NEEDS_ROOT)
+    logs = Path("/dev/shm")
+    run("mount", "--no-mtab", "-t", "tmpfs", "logs", logs)
+    own = {"etcd-warden": BINARY, "ssh": Path(__file__).parent / "harness/ssh"}
+    sandbox.prepare(programs.etcd_programs("3.4") | own, logs)
+    credentials.create()
+
+
+def write_script(host: Machine, name: str, text: str) -> None:
+    host.write(f"/usr/local/sbin/{name}", f"#!/bin/sh\n{text}\n", 0o755)
+
+
+def is_kubelet_off(host: Machine) -> bool:
+    return all(host.run("systemctl", each, "kubelet").code for each in ("is-active", "is-enabled"))
+
+
+class LostControlPlane(unittest.TestCase):
+    def boot(self, size: int) -> None:
+        installation = Installation(members=size, installer="kubeadm", tls=True, is_old=False)
+        self.cluster = Cluster(installation, {})
+        self.hosts = [member.machine for member in self.cluster.members]
+        for host in self.hosts:
+            for name in ("etcd-warden", "ssh"):
+                sandbox.install_program(host, name)
+            write_script(host, "kubectl", KUBECTL)
+
+    def destroy(self) -> None:
+        for member in self.cluster.members:
+            run("ip", "link", "delete", member.name)
+            send(member.machine.pid, signal.SIGKILL)
+            process = Path(f"/proc/{member.machine.pid}")
+            wait_until(lambda process=process: not process.exists(), START_LIMIT, "the host is off")
+            shutil.rmtree(TOP / "machines" / member.name)
+            run("umount", "--lazy", member.disk.path)
+            member.disk.path.rmdir()
+        run("ip", "neighbour", "flush", "dev", BRIDGE)
+
+    def replace_nodes(self) -> None:
+        """The packages leave the kubelet running, with no pods."""
+        self.destroy()
+        self.boot(len(self.hosts))
+        for host in self.hosts:
+            self.cluster.installer.write_kubelet(host)
+            sandbox.install_program(host, "kubelet", "/usr/bin/kubelet")
+            host.must("systemctl", "enable", "--now", "kubelet")
+
+    def install(self, size: int) -> None:
+        shutil.rmtree(BUCKET, ignore_errors=True)
+        BUCKET.mkdir(mode=0o777)
+        BUCKET.chmod(0o777)
+        self.boot(size)
+        self.addCleanup(self.destroy)
+        for member in self.cluster.members:
+            member.install(self.cluster.initial_cluster, "new")
+        self.files = [NodeFiles(host) for host in self.hosts]
+        self.cluster.start()
+        self.encrypt_with("old")
+        init = ("etcd-warden", "init", "--cluster=prod", f"--destination={BUCKET}")
+        self.hosts[0].must(*init, "--control-plane-files")
+        shutil.copy(self.hosts[0].path("/etc/etcd-warden/recovery.key"), KEY_FILE)
+        self.source = (f"--destination={BUCKET}/prod", f"--key-file={KEY_FILE}")
+        for host in self.hosts[1:]:
+            host.must(*init, "--control-plane-files", f"--key-file={KEY_FILE}")
+
+    def encrypt_with(self, key: str) -> None:
+        for files in self.files:
+            files.write(ENCRYPTION, ENCRYPTION_CONFIG % key)
+        pair = {"key": "/registry/secrets/default/a", "value": f"k8s:enc:secretbox:v1:{key}:x"}
+        encoded = {name: base64.b64encode(text.encode()).decode() for name, text in pair.items()}
+        self.cluster.insist("kv/put", **encoded)
+
+    def back_up(self) -> str:
+        """Returns the backup's ID, and remembers the state that it has."""
+        for host in self.hosts:
+            for command in ("files seal", "backup take", "backup copy"):
+                host.must("etcd-warden", *command.split())
+        self.keys = self.cluster.members[0].connect().state(0)
+        return max(BUCKET.glob("prod/2*.json")).stem
+
+    def recover(self, *flags: str, code: int = 0) -> Result:
+        [command] = re.findall(r"(?m)^#   (etcd-warden .*)", KEY_FILE.read_text())
+        result = self.hosts[0].run("env", f"--chdir={TOP}", *shlex.split(command), *flags)
+        self.assertEqual(code, result.code, result.out + result.err)
+        self.assertNotIn("never-printed", result.out + result.err)
+        return result
+
+    def assert_untouched(self) -> None:
+        for host in self.hosts:
+            self.assertFalse(host.path("/etc/kubernetes").exists(), host)
+            host.must("systemctl", "is-active", "kubelet")
+
+    def assert_recovered(self) -> None:
+        for member, files in zip(self.cluster.members, self.files, strict=True):
+            host = member.machine
+            self.assertEqual([], files.list_missing(host), host)
+            wait_until(member.connect().revision, START_LIMIT, f"{host} responds")
+            self.assertEqual(self.keys, member.connect().state(0), host)
+            host.must("systemctl", "is-enabled", "kubelet")
+        self.assertIn("secrets", self.hosts[0].path("/run/kubectl.log").read_text())
+
+    def test_three_nodes(self) -> None:
+        self.install(3)
+        self.back_up()
+        self.replace_nodes()
+        _, second, third = self.hosts
+        for host in (second, third):
+            host.spawn("/run/ssh.log", "ssh", "--serve", host.address)
+        second.write(KUBELET_CONFIG, "from the package")
+
+        plan = json.loads(self.recover("--dry-run", "-w=json").out)
+        self.assertEqual([True], [KUBELET_CONFIG in risk for risk in plan["risks"]], plan["risks"])
+        self.assert_untouched()
+
+        # Two nodes get all their files, and the third only a part.
+        write_script(third, "systemctl", f'test "$1" != daemon-reload && {BIN}/systemctl "$@"')
+        self.recover("--yes", code=1)
+        self.assertEqual([True] * 3, [is_kubelet_off(host) for host in self.hosts])
+        third.path("/usr/local/sbin/systemctl").unlink()
+        self.recover("--yes")
+        self.assert_recovered()
+        kept = second.path(KUBELET_CONFIG).parent.glob(".config.yaml.*")
+        self.assertEqual(["from the package"], [each.read_text() for each in kept])
+
+        # The others still have a quorum, so one reinstalled node must not replace their data.
+        first = self.hosts[0]
+        first.must("systemctl", "stop", "kubelet")
+        first.must("rm", "-r", "/etc/kubernetes", "/var/lib/etcd")
+        for flags in ((), ("--no-ssh",)):
+            self.recover("--yes", *flags, code=1)
+            self.assertFalse(first.path("/etc/kubernetes").exists())
+
+        self.replace_nodes()
+        steps = json.loads(self.recover("--yes", "--no-ssh", "-w=json").out)
+        self.assert_untouched()
+        directory = steps["directory"]
+        for host in self.hosts[1:]:
+            shutil.copytree(self.hosts[0].path(directory), host.path(directory))
+        for step in steps["commands"]:
+            [host] = [each for each in self.hosts if each.name == step["member"]]
+            host.shell(f"cd {TOP}; {step['command']}")
+        self.assert_recovered()
+
+    def test_one_node_gets_the_keys_of_an_earlier_backup(self) -> None:
+        self.install(1)
+        earlier, keys = self.back_up(), self.keys
+        self.encrypt_with("new")
+        self.back_up()
+        self.keys, self.files[0].needed[ENCRYPTION] = keys, ENCRYPTION_CONFIG % "old"
+        self.replace_nodes()
+        [host] = self.hosts
+
+        write_script(host, "kubectl", "kill -KILL $PPID")
+        self.recover("--yes", f"--from={earlier}", code=1)
+        # Each later run repeats the check, although etcd is healthy by now.
+        write_script(host, "kubectl", 'case "$*" in *secrets*) exit 1; esac')
+        failed = self.recover("--yes", f"--from={earlier}", "--timeout=5s", code=1)
+        self.assertIn("Secrets cannot be read", failed.err)
+        write_script(host, "kubectl", KUBECTL)
+        self.recover("--yes", f"--from={earlier}")
+        self.assert_recovered()
+
+    def test_a_deleted_pki_and_a_new_address_lead_to_their_procedures(self) -> None:
+        self.install(1)
+        self.back_up()
+        [host] = self.hosts
+        shutil.rmtree(host.path("/etc/kubernetes/pki"))
+        status = host.run("etcd-warden", "status")
+        for result in (status, self.recover("--yes", code=1)):
+            self.assertRegex(result.out + result.err, "files extract .*kube-apiserver")
+        extracted = host.run("etcd-warden", "files", "extract", *self.source, "--output=/")
+        self.assertIn("kube-apiserver", extracted.err)
+        self.assertEqual([], self.files[0].list_missing(host))
+
+        self.replace_nodes()
+        [host] = self.hosts
+        host.must("ip", "address", "flush", "dev", "eth0")
+        host.must("ip", "address", "add", f"{NETWORK}.21/24", "dev", "eth0")
+        procedure = "lost-control-plane#if-the-address-has-changed"
+        self.assertIn(procedure, self.recover("--yes", code=1).err)
+        self.assert_untouched()
+        host.must("systemctl", "stop", "kubelet")
+        host.must("etcd-warden", "files", "extract", *self.source, "--output=/")
+        host.must("etcd-warden", "restore", "plan", "latest", *self.source, "--output=/root/plan")
+        refused = host.run("etcd-warden", "restore", "run", "--plan=/root/plan")
+        self.assertEqual((1, True), (refused.code, procedure in refused.err), refused.err)
+        self.assertEqual([], list(host.path("/var/lib").glob("etcd/*")))
+
+
+if __name__ == "__main__":
+    enter_namespaces()
+    unittest.main(warnings="ignore")  # the kernel closes the lab's sockets and processes
