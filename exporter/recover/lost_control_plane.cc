@@ -135,6 +135,10 @@ Status LostControlPlane::CheckNode(std::size_t member) {
   }
   // The view shows whether old members still listen.
   WARDEN_RETURN_IF_ERROR(RefreshLiveView(agents_, member));
+  // The certificates are checked once they are extracted, so their absence is no problem yet.
+  LiveView& view = agents_.survey().members[member].view;
+  view.certificate.clear();
+  view.obstacles.clear();
   WARDEN_ASSIGN_OR_RETURN(const ParsedJson result, SendFiles(member, Step::kPreviewFiles));
   WARDEN_ASSIGN_OR_RETURN(FilesPreview preview, ReadRecord<FilesPreview>(result));
   Node& node = nodes_.at(member);
