@@ -51,7 +51,8 @@ void CompareHosts(ClusterSurvey& survey, const std::vector<std::string>& ignored
   std::vector<MemberFacts*> inspected;
   std::vector<machine::ComparedMember> compared;
   for (MemberFacts& member : survey.members) {
-    if (!member.host_facts) continue;
+    // An empty node gets its settings and certificates only after the confirmation.
+    if (!member.host_facts || !member.saved_manifest.empty()) continue;
     inspected.push_back(&member);
     compared.push_back(ToComparedMember(survey, member));
   }
