@@ -181,7 +181,8 @@ std::string FormatFirstStep(const Finding& finding, const std::string& cluster) 
     // `kubectl exec` fails while the API server's own etcd is down.
     if (!tools.empty() && (NeedsHost(invocation) || ReportsClusterDown(finding.alert)))
       return FormatForNode(tools, std::move(invocation));
-    if (!cluster.empty() && !invocation.runs_elsewhere)
+    const bool takes_cluster = invocation.command != "help" && invocation.command != "check-config";
+    if (!cluster.empty() && !invocation.runs_elsewhere && takes_cluster)
       AddClusterFlag(cluster, invocation.arguments);
     if (in_pod.empty() || NeedsHost(invocation)) return FormatInvocation(invocation);
     return FormatWith(in_pod, invocation);
