@@ -322,8 +322,9 @@ warden_module(webhook
 warden_module(page
   LAYER faces
   USES backup base diagnosis etcd health
-  SOURCES assets.cc backups.cc changes.cc cluster.cc document.cc events.cc history.cc html.cc incidents.cc json.cc
-          marks.cc members.cc overview.cc page.cc recovery.cc timeline.cc)
+  SOURCES answers.cc assets.cc backup_list.cc backups.cc changes.cc cluster.cc database.cc document.cc drills.cc
+          events.cc history.cc html.cc incidents.cc json.cc layout.cc marks.cc members.cc overview.cc page.cc
+          recovery.cc timeline.cc views.cc)
 # Its files become one source.
 set(page_assets ${CMAKE_CURRENT_BINARY_DIR}/page_assets.cc)
 add_custom_command(
@@ -357,7 +358,7 @@ add_custom_command(
 warden_module(manual
   LAYER faces
   USES base page
-  SOURCES html.cc markdown.cc navigation.cc pages.cc search.cc terminal.cc values.cc
+  SOURCES excerpt.cc html.cc markdown.cc navigation.cc pages.cc search.cc terminal.cc values.cc
   LIBRARIES PkgConfig::MD4C)
 target_sources(warden_manual PRIVATE ${manual_source})
 

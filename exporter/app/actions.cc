@@ -36,7 +36,8 @@ http::Response Refused(const Status& failure) {
 http::Response BackToPage(const ClusterRuntime& cluster, std::string_view action,
                           const std::string& what) {
   http::Response response{.code = 303};
-  response.headers.emplace_back("Location", std::string(kBase) + "?cluster=" + cluster.config.name +
+  response.headers.emplace_back("Location", std::string(kBase) +
+                                                "backups?cluster=" + cluster.config.name +
                                                 "&done=" + std::string(action) + "&" + what);
   return response;
 }

@@ -8,6 +8,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/config/endpoint.h"
+#include "exporter/manual/excerpt.h"
 #include "exporter/manual/markdown.h"
 #include "exporter/manual/navigation.h"
 #include "exporter/manual/pages.h"
@@ -115,10 +116,12 @@ Html SearchForm(const std::string& query, const std::string& folder) {
 Html SearchPage(std::string_view title, const std::string& query, const std::string& folder) {
   Html items;
   for (const manual::SearchResult& result : manual::Search(query)) {
-    items += Tag("li", Tag("a", {{"href", folder + result.link}}, result.title));
+    items += Tag("li", Tag("a", {{"href", folder + result.link}}, result.title) +
+                           manual::RenderExcerpt(result.link, query));
   }
   Html html = SearchForm(query, folder) + Tag("h1", title);
-  html += items.empty() ? Tag("p", "Nothing in the manual matches.") : Tag("ol", items);
+  html += items.empty() ? Tag("p", "Nothing in the manual matches.")
+                        : Tag("ol", {{"class", "results"}}, items);
   return manual::RenderLayout(html, {}, "", folder);
 }
 

@@ -1,6 +1,7 @@
 #include "exporter/app/page_routes.h"
 
 #include <algorithm>
+#include <charconv>
 #include <string>
 #include <utility>
 
@@ -66,7 +67,11 @@ page::Reader MakeReader(const Runtime& runtime, const http::Request& request,
                       .state = QueryText(request, "state"),
                       .user = request.user,
                       .message = MessageAbout(runtime, request),
-                      .now = runtime.env().clock.Now()};
+                      .now = runtime.env().clock.Now(),
+                      .backup = QueryText(request, "backup")};
+  // Anything but a number leaves the first page selected.
+  const std::string number = QueryText(request, "page");
+  std::from_chars(number.data(), number.data() + number.size(), reader.page_number);
   // Any authority that the machine trusts can have issued the certificate of a user who may not
   // act.
   reader.may_see_keys = !request.user.empty() && request.user_may_act;
@@ -87,10 +92,19 @@ http::Response RefusalPage(int code, std::string_view why, std::string_view base
   return response;
 }
 
-http::Response AnswerPage(Runtime& runtime, const http::Request& request, PageState& state) {
+http::Response AnswerPage(Runtime& runtime, const http::Request& request, page::View view,
+                          PageState& state) {
+  // The overview also takes a part of a name, as a filter.
+  const std::string wanted = http::QueryValue(request, "cluster");
+  if (view != page::View::kOverview && !wanted.empty() && runtime.FindCluster(wanted) == nullptr) {
+    return HtmlResponse(404, page::RenderMessage("Cluster not found",
+                                                 "The configuration has no such cluster.", ""));
+  }
   const PageLooks::Look look = state.looks.Get(runtime);
   if (!look) return Busy();
-  return HtmlResponse(200, page::Render(*look, MakeReader(runtime, request, state)));
+  page::Reader reader = MakeReader(runtime, request, state);
+  reader.view = view;
+  return HtmlResponse(200, page::Render(*look, reader));
 }
 
 http::Response AnswerStatus(Runtime& runtime, const http::Request& request, PageState& state) {
@@ -126,37 +140,41 @@ std::vector<http::Route> PageRoutes(Host& host, const PublicAddress& address) {
   state->address = address;
   const std::string folder = address.prefix + "/" + std::string(page::kAssetFolder);
   const std::string actions = address.prefix + std::string(kActionsPath);
-  return {{.method = "GET",
-           .path = address.prefix + "/",
-           .handler =
-               [&host, state](const http::Request& request) {
-                 return AnswerPage(*host.runtime(), request, *state);
-               },
-           .exact = true},
-          {.method = "GET",
-           .path = address.prefix + std::string(kStatusPath),
-           .handler =
-               [&host, state](const http::Request& request) {
-                 return AnswerStatus(*host.runtime(), request, *state);
-               }},
-          {.method = "GET",
-           .path = folder,
-           .handler =
-               [skipped = folder.size()](const http::Request& request) {
-                 return AnswerAsset(std::string_view(request.path).substr(skipped));
-               }},
-          {.method = "POST",
-           .path = actions,
-           .handler =
-               [&host, state, skipped = actions.size()](const http::Request& request) {
-                 return Act(*host.runtime(), request,
-                            std::string_view(request.path).substr(skipped), *state);
-               },
-           .guard =
-               [&host, state](const http::Request& request) {
-                 return RefuseAction(*host.runtime(), request, *state);
-               },
-           .body_bytes_max = kActionBytesMax}};
+  std::vector<http::Route> routes = {
+      {.method = "GET",
+       .path = address.prefix + std::string(kStatusPath),
+       .handler =
+           [&host, state](const http::Request& request) {
+             return AnswerStatus(*host.runtime(), request, *state);
+           }},
+      {.method = "GET",
+       .path = folder,
+       .handler =
+           [skipped = folder.size()](const http::Request& request) {
+             return AnswerAsset(std::string_view(request.path).substr(skipped));
+           }},
+      {.method = "POST",
+       .path = actions,
+       .handler =
+           [&host, state, skipped = actions.size()](const http::Request& request) {
+             return Act(*host.runtime(), request, std::string_view(request.path).substr(skipped),
+                        *state);
+           },
+       .guard =
+           [&host, state](const http::Request& request) {
+             return RefuseAction(*host.runtime(), request, *state);
+           },
+       .body_bytes_max = kActionBytesMax}};
+  for (const page::ViewInfo& each : page::kViews) {
+    routes.push_back({.method = "GET",
+                      .path = address.prefix + "/" + std::string(each.path),
+                      .handler =
+                          [&host, state, view = each.view](const http::Request& request) {
+                            return AnswerPage(*host.runtime(), request, view, *state);
+                          },
+                      .exact = true});
+  }
+  return routes;
 }
 
 }  // namespace warden::app

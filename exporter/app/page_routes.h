@@ -1,4 +1,4 @@
-// The status page: GET /, its files, the same for programs, and its forms.
+// The status page: GET / and its other views, its files, the same for programs, and its forms.
 #pragma once
 
 #include <memory>
@@ -10,6 +10,7 @@
 #include "exporter/app/public_address.h"
 #include "exporter/http/form_guard.h"
 #include "exporter/http/server.h"
+#include "exporter/page/page.h"
 
 namespace warden::app {
 
@@ -24,7 +25,8 @@ struct PageState {
 
 // 503 if too many ask at once; the page says itself how old it is. The answer has the headers that
 // forbid scripts and styles from elsewhere, unless the web configuration file sets others.
-http::Response AnswerPage(Runtime& runtime, const http::Request& request, PageState& state);
+http::Response AnswerPage(Runtime& runtime, const http::Request& request, page::View view,
+                          PageState& state);
 // GET /api/v1/status: the page's model as JSON, of all clusters or of `cluster=NAME` (404).
 http::Response AnswerStatus(Runtime& runtime, const http::Request& request, PageState& state);
 // GET /static/NAME, which browsers may keep: the name changes with the content.

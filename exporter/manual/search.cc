@@ -8,6 +8,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/manual/markdown.h"
+#include "exporter/manual/terms.h"
 
 namespace warden::manual {
 namespace {
@@ -46,8 +47,8 @@ std::string_view Synonym(std::string_view stem) {
   return found == synonyms.end() ? stem : found->second;
 }
 
-// Returns the stems with a blank on both sides of each, so that find() matches whole words and
-// phrases regardless of case and punctuation.
+}  // namespace
+
 std::string ToTerms(std::string_view text) {
   constexpr std::string_view kStopWords =
       " a an and are can do does for how i in is it my of on or should the to what why with be get "
@@ -70,6 +71,8 @@ std::string ToTerms(std::string_view text) {
   }
   return terms;
 }
+
+namespace {
 
 double CountMatches(std::string_view terms, std::string_view wanted) {
   double count = 0;

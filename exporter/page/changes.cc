@@ -105,9 +105,6 @@ Html IncidentDetails(const Cluster& cluster, const deletions::DeletionIncident& 
     sums.push_back(std::to_string(resource.keys) +
                    (prefix.empty() ? " others" : " in " + mvcc::PrintableKey(prefix)));
   }
-  Invocation restore = incident.RestoreCommand();
-  restore.arguments.insert(restore.arguments.end(), {"--cluster", cluster.name});
-  const std::string command = FormatInvocation(restore);
   const std::string state = incident.DescribeState();
   return Details("incident-" + cluster.name + "-" + incident.id,
                  RelativeTime(incident.began, now) + ": " + incident.Describe() + " (" +
@@ -116,35 +113,51 @@ Html IncidentDetails(const Cluster& cluster, const deletions::DeletionIncident& 
                               ". Deleted keys: " + Join(sums, ", ") + ".") +
                      Tag("ul", keys) +
                      Tag("p", "This command previews the restore. Add --apply to write the keys:") +
-                     Tag("pre", Tag("code", command)));
+                     CommandBlock(incident.RestoreCommand(), cluster));
+}
+
+std::size_t CountUnusual(const archive::RecentChanges& changes) {
+  return static_cast<std::size_t>(
+      std::ranges::count(changes.incidents, false, &deletions::DeletionIncident::is_routine));
 }
 
 }  // namespace
 
-Html ChangesPart(const Cluster& cluster, const Reader& reader) {
-  if (!cluster.changes) return {};
-  const std::string id = "part-changes-" + cluster.name;
+Html KeysSummary(const Cluster& cluster, const Reader& reader) {
+  if (!cluster.changes) return "the archive is disabled";
+  if (!reader.may_see_keys) return "requires a login";
+  const std::size_t count = CountUnusual(*cluster.changes);
+  return count == 0 ? Html("no unusual deletions") : Mark("warn", Count(count, "incident"));
+}
+
+Html KeysView(const Cluster& cluster, const Reader& reader) {
+  if (!cluster.changes) {
+    return Panel(
+        {}, Tag("p", "Key history needs the " +
+                         Tag("a", {{"href", "docs/point-in-time-recovery"}}, "continuous archive") +
+                         ", which is not running for this cluster."));
+  }
+  const Html command = CommandBlock({"keys history", {"--deleted"}}, cluster);
   if (!reader.may_see_keys) {
-    return Tag("p", {{"class", "hint"}}, "Log in to see key changes and deletions.");
+    return Panel(
+        {}, Tag("p", "Key names can be private, so this page requires a login. See " +
+                         Tag("a", {{"href", "docs/security#access-control"}}, "access control") +
+                         ", or list the deletions with this command:") +
+                command);
   }
   std::vector<deletions::DeletionIncident> incidents = cluster.changes->incidents;
   deletions::SortByWeight(incidents);
-  const auto count = static_cast<std::size_t>(
-      std::ranges::count(incidents, false, &deletions::DeletionIncident::is_routine));
-  incidents.resize(std::min(count, kIncidentsShown));
+  incidents.resize(std::min(CountUnusual(*cluster.changes), kIncidentsShown));
   Html list;
   for (const deletions::DeletionIncident& each : incidents)
     list += IncidentDetails(cluster, each, reader.now);
-  return Details(id,
-                 Tag("h3", "Changes") + " " +
-                     Tag("span", count == 0 ? "no unusual deletions"
-                                            : Count(count, "incident") + " with deleted keys"),
-                 ChangesChart(cluster, SumBars(*cluster.changes, reader.now)) +
-                     Tag("div", {{"class", "incidents"}}, list) +
-                     Tag("p", {{"class", "hint"}},
-                         "Recorded since " + Absolute(cluster.changes->since) + ". " +
-                             Tag("code", "etcd-warden keys history --deleted") +
-                             " lists the incidents in the whole archive."));
+  return Panel(Tag("h2", "Writes and deletions"),
+               ChangesChart(cluster, SumBars(*cluster.changes, reader.now))) +
+         Panel(Tag("h2", "Deleted keys") + Tag("span", KeysSummary(cluster, reader)),
+               Tag("div", {{"class", "incidents"}}, list) +
+                   Hint("Recorded since " + Absolute(cluster.changes->since) +
+                        ". This command lists the incidents in the whole archive:") +
+                   command);
 }
 
 }  // namespace warden::page

@@ -56,11 +56,7 @@ Html Links(const Cluster& cluster) {
   const auto link = [](const std::string& path, std::string_view text) {
     return Tag("li", Tag("a", {{"href", path}}, text));
   };
-  Html links = link("probe?cluster=" + name + "&debug=true", "Run a debug probe");
-  if (cluster.backups) {
-    links += link("api/v1/backups?cluster=" + name, "All backups as JSON");
-    links += link("api/v1/drills?cluster=" + name, "All drills as JSON");
-  }
+  const Html links = link("probe?cluster=" + name + "&debug=true", "Run a debug probe");
   return Tag("ul", {{"class", "links"}, {"aria-label", "More about " + cluster.name}}, links);
 }
 
@@ -68,23 +64,21 @@ Html Links(const Cluster& cluster) {
 
 Html ClusterSection(const Cluster& cluster, const Reader& reader, bool alone) {
   const std::string heading = "heading-" + cluster.name;
-  const Html name =
-      alone ? Html(cluster.name) : Tag("a", {{"href", LinkTo(cluster)}}, cluster.name);
-  Html html = Tag("h2", {{"id", heading}}, name + " " + StateMark(cluster)) +
-              FindingList(cluster, reader.now);
-  html += RecoveryPart(cluster, reader.now);
-  if (!cluster.members.empty()) html += MembersTable(cluster, reader.now);
-  if (cluster.backups) {
-    html += BackupsPart(cluster, reader, alone) + JobsPart(cluster, reader.now) +
-            DrillsPart(cluster, reader.now);
-  } else {
-    html += Tag("p", {{"class", "hint"}}, "Backups are not configured for this cluster.");
-  }
-  html += IncidentsPart(cluster, reader.now) + HistoryPart(cluster, reader.now) +
-          ChangesPart(cluster, reader);
-  html += Details("part-details-" + cluster.name,
-                  Tag("h3", "Cluster details") + " " + Tag("span", Quorum(cluster)),
-                  Facts(cluster, reader.now) + Links(cluster));
+  Html html =
+      alone ? Tag("h2", {{"id", heading}, {"class", "spoken"}}, cluster.name)
+            : Tag("h2", {{"id", heading}},
+                  Tag("a", {{"href", LinkTo(cluster)}}, cluster.name) + " " + StateMark(cluster));
+  html += Answers(cluster) + FindingList(cluster, reader.now);
+  // On a wide screen, each column has the evidence for the answer above it.
+  html += Tag("div", {{"class", "columns"}},
+              Tag("div", MembersPart(cluster, reader.now) + DatabasePart(cluster, reader.now)) +
+                  Tag("div", RecoveryPart(cluster, reader.now)));
+  if (cluster.backups) html += BackupsPart(cluster, reader);
+  html += Tag("div", {{"class", "panel more"}},
+              IncidentsPart(cluster, reader.now) + HistoryPart(cluster, reader.now) +
+                  Details("part-details-" + cluster.name,
+                          Tag("h3", "Cluster details") + " " + Tag("span", Quorum(cluster)),
+                          Facts(cluster, reader.now) + Links(cluster)));
   return Tag(
       "section",
       {{"class", "cluster"}, {"id", "cluster-" + cluster.name}, {"aria-labelledby", heading}},

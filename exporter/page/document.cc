@@ -11,14 +11,10 @@ struct Link {
 };
 constexpr Link kLinks[] = {
     {"metrics", "Metrics"},
-    {"api/v1/status", "This page as JSON"},
-    {"api/v1/backups", "Backups"},
-    {"api/v1/jobs", "Jobs"},
-    {"api/v1/drills", "Drills"},
+    {"api/v1/status", "Status as JSON"},
     {"sd", "Service discovery: probes"},
     {"sd/native", "Service discovery: members"},
     {"config", "Configuration"},
-    {"docs/", "Manual"},
     {"-/healthy", "Health"},
     {"-/ready", "Readiness"},
 };
@@ -50,10 +46,26 @@ Html Freshness(const Frame& frame) {
                  Tag("span", {{"id", "live"}, {"role", "status"}}, {}));
 }
 
+Html NavigationBar(const Frame& frame) {
+  Html items;
+  const auto add = [&](const std::string& href, std::string_view label, bool is_current) {
+    Attributes link = {{"href", href}};
+    if (is_current) link.push_back({"aria-current", "page"});
+    items += Tag("li", Tag("a", link, label));
+  };
+  const std::string query = frame.cluster.empty() ? "" : "?cluster=" + EscapeQuery(frame.cluster);
+  for (const ViewInfo& each : kViews) {
+    const std::string path = frame.base + std::string(each.path);
+    add((path.empty() ? "./" : path) + query, each.label, frame.view == each.view);
+  }
+  add(frame.base + "docs/", "Manual", frame.is_manual);
+  return Tag("nav", {{"id", "views"}, {"aria-label", "Main"}}, Tag("ul", items));
+}
+
 Html Header(const Frame& frame) {
   const std::string home = frame.base.empty() ? "./" : frame.base;
-  return Tag("header",
-             Tag("a", {{"class", "brand"}, {"href", home}}, "etcd-warden") + Freshness(frame));
+  return Tag("header", Tag("div", Tag("a", {{"class", "brand"}, {"href", home}}, "etcd-warden") +
+                                      NavigationBar(frame) + Freshness(frame)));
 }
 
 Html Footer(const Frame& frame) {
@@ -84,11 +96,12 @@ std::string RenderMessage(std::string_view title, std::string_view text, std::st
   const Html main = Tag("h1", title) + Tag("p", text) +
                     Tag("p", Tag("a", {{"href", base.empty() ? "./" : std::string(base)}},
                                  "Back to the status page"));
-  return RenderContent(title, main, base);
+  return FrameDocument({.title = std::string(title), .base = std::string(base)}, main);
 }
 
 std::string RenderContent(std::string_view title, const Html& content, std::string_view base) {
-  return FrameDocument({.title = std::string(title), .base = std::string(base)}, content);
+  return FrameDocument({.title = std::string(title), .base = std::string(base), .is_manual = true},
+                       content);
 }
 
 }  // namespace warden::page

@@ -24,7 +24,8 @@ Html MarkOf(JobState state) {
   return Mark("note", name);
 }
 
-Html OutcomeOf(const Job& job, WallTime now) {
+// One line. A failure is a remark instead, which is never cut off.
+std::string OutcomeOf(const Job& job, WallTime now) {
   if (job.state == JobState::kQueued) return "waiting to start";
   if (job.is_freeing_space()) {
     return "reclaiming space" + (job.notes.empty() ? "" : ": " + job.notes.back());
@@ -32,100 +33,30 @@ Html OutcomeOf(const Job& job, WallTime now) {
   if (job.state == JobState::kRunning) {
     return job.started ? "started " + Relative(*job.started, now) : "just started";
   }
-  Html text;
-  if (!job.stage.empty()) text += job.stage + " step: ";
-  if (!job.error.empty()) text += job.error;
-  if (!job.backup_ids.empty() && job.error.empty()) {
-    text += "backup " + Join(job.backup_ids, ", ");
-  }
-  if (job.freed_bytes && job.error.empty()) {
-    text += "; freed " + FormatBytes(*job.freed_bytes) + " in the databases";
-  }
-  for (const std::string& note : job.notes) text += Tag("span", {{"class", "sub"}}, note);
+  if (!job.error.empty()) return "";
+  if (job.backup_ids.empty()) return job.notes.empty() ? "" : job.notes.back();
+  std::string text = "backup " + Join(job.backup_ids, ", ");
+  if (job.freed_bytes) text += "; freed " + FormatBytes(*job.freed_bytes) + " in the databases";
   return text;
 }
 
-Html JobsTable(const Cluster& cluster, WallTime now) {
-  const Table table{
-      .id = "jobs-" + cluster.name,
-      .caption = "Backup jobs for " + cluster.name + ", newest first",
-      .columns = {
-          {"Requested"}, {"State"}, {"Trigger"}, {"Result", Column::Kind::kLong}, {"Duration"}}};
-  Html rows;
-  for (const Job& job : cluster.backups->jobs) {
-    std::string took;
-    if (job.started && job.finished) took = Span(*job.finished - *job.started);
-    const Html id = Tag("a", {{"href", "api/v1/jobs/" + EscapeQuery(job.id)}}, job.id);
-    const Html row = HeadCell(FullTime(job.created, now) + Tag("span", {{"class", "sub id"}}, id)) +
-                     Cell(table.columns[1], MarkOf(job.state)) +
-                     Cell(table.columns[2], job.trigger.Describe()) +
-                     Cell(table.columns[3], OutcomeOf(job, now)) + Cell(table.columns[4], took);
-    rows += Tag("tr", {{"id", "job-" + cluster.name + "-" + job.id}, {"role", "row"}}, row);
-  }
-  return MakeTable(table, rows);
-}
-
-// The text next to the heading, which is visible while the table is closed.
-Html JobsSummary(const std::vector<Job>& jobs, WallTime now) {
-  if (jobs.empty()) return "none yet";
-  const Job& last = jobs.front();
-  return MarkOf(last.state) + " " + RelativeTime(last.created, now);
-}
-
-std::string Source(const drill::DrillReceipt& drill) {
-  const std::string source = drill.destination.empty() ? "local storage" : drill.Source();
-  return "backup " + drill.backup_id + " from " + source;
-}
-
-Html DrillOutcome(const drill::DrillReceipt& drill) {
-  Html text;
-  if (drill.restore_duration) {
-    text += "restored in " + drill::FormatTook(*drill.restore_duration);
-  }
-  if (drill.failed()) {
-    text += (text.empty() ? "" : ", then ") + Html("failed in step " + drill.failed_step + ": ") +
-            drill.error;
-  }
-  if (drill.offline) text += Tag("span", {{"class", "sub"}}, "no etcd was started");
-  return text;
-}
-
-Html DrillTable(const Cluster& cluster, WallTime now) {
-  const Table table{.id = "drills-" + cluster.name,
-                    .caption = "Restore drills for " + cluster.name + ", newest first",
-                    .columns = {{"Ended"},
-                                {"State"},
-                                {"Backup", Column::Kind::kLong},
-                                {"Result", Column::Kind::kLong},
-                                {"etcd version"}}};
-  Html rows;
-  for (const drill::DrillReceipt& drill : cluster.backups->drills) {
-    const Html mark = DrillMark(drill);
-    rows += Tag("tr", {{"id", "drill-" + cluster.name + "-" + drill.id}, {"role", "row"}},
-                HeadCell(FullTime(drill.finished, now)) + Cell(table.columns[1], mark) +
-                    Cell(table.columns[2], Source(drill)) +
-                    Cell(table.columns[3], DrillOutcome(drill)) +
-                    Cell(table.columns[4], drill.etcd_version));
-  }
-  return MakeTable(table, rows);
-}
-
-Html DrillSummary(const Backups& backups, WallTime now) {
-  if (!backups.drills_unreadable.empty()) return "cannot be read: " + backups.drills_unreadable;
-  const drill::DrillReceipt* last = backups.LastDrill();
-  Html text = "none yet";
-  if (last != nullptr) {
-    text = DrillMark(*last) + " " + RelativeTime(last->finished, now);
-    if (last->restore_duration) {
-      text += "; restored in " + drill::FormatTook(*last->restore_duration);
-    }
-  }
-  if (!backups.drill_plan) return text;
-  if (backups.drill_plan->running) text += "; a drill is running";
-  if (backups.drill_plan->next_run) {
-    text += "; next drill " + RelativeTime(*backups.drill_plan->next_run, now);
-  }
-  return text;
+ListRow JobRow(const Cluster& cluster, const Job& job, WallTime now) {
+  const std::string took = job.started && job.finished ? Elapsed(*job.finished - *job.started) : "";
+  const std::string trigger = TriggerLabel(job.trigger.Describe());
+  const std::string outcome = OutcomeOf(job, now);
+  Html facts =
+      Fact("ID", Tag("a", {{"href", "api/v1/jobs/" + EscapeQuery(job.id)}}, Tag("code", job.id))) +
+      Fact("Requested", Absolute(job.created)) + Fact("Trigger", trigger);
+  for (const std::string& id : job.backup_ids) facts += Fact("Backup", BackupLink(cluster, id));
+  const bool is_only_a_backup = job.ended() && !job.backup_ids.empty() && !job.freed_bytes;
+  if (!outcome.empty() && !is_only_a_backup) facts += Fact("Result", outcome);
+  ListRow row{.id = "job-" + cluster.name + "-" + job.id,
+              .cells = {Tag("b", RelativeTime(job.created, now)), MarkOf(job.state), took, trigger,
+                        outcome},
+              .details = FactList(facts)};
+  if (!job.error.empty()) row.remark = (job.stage.empty() ? "" : job.stage + " step: ") + job.error;
+  for (const std::string& note : job.notes) row.details += Hint(note);
+  return row;
 }
 
 Html DecisionMark(const ReceivedAlert& alert) {
@@ -136,27 +67,22 @@ Html DecisionMark(const ReceivedAlert& alert) {
   return Mark("note", alert.decision);
 }
 
-// A heading with a summary. The content opens on demand.
-Html Part(const std::string& id, std::string_view heading, const Html& summary,
-          const Html& content) {
-  const Html line = Tag("h3", heading) + " " + Tag("span", summary);
-  if (content.empty()) return Tag("div", {{"class", "part"}}, line);
-  return Details(id, line, content);
-}
-
 }  // namespace
 
-Html JobsPart(const Cluster& cluster, WallTime now) {
-  const std::vector<Job>& jobs = cluster.backups->jobs;
-  return Part("part-jobs-" + cluster.name, "Jobs", JobsSummary(jobs, now),
-              jobs.empty() ? Html() : JobsTable(cluster, now));
+Html JobsSummary(const Cluster& cluster, const Reader& reader) {
+  if (cluster.backups->jobs.empty()) return "none yet";
+  const Job& last = cluster.backups->jobs.front();
+  return MarkOf(last.state) + " " + RelativeTime(last.created, reader.now);
 }
 
-Html DrillsPart(const Cluster& cluster, WallTime now) {
-  const Backups& backups = *cluster.backups;
-  if (backups.drills.empty() && !backups.drill_plan && backups.drills_unreadable.empty()) return {};
-  return Part("part-drills-" + cluster.name, "Restore drills", DrillSummary(backups, now),
-              backups.drills.empty() ? Html() : DrillTable(cluster, now));
+Html JobsView(const Cluster& cluster, const Reader& reader) {
+  std::vector<ListRow> rows;
+  for (const Job& job : cluster.backups->jobs) rows.push_back(JobRow(cluster, job, reader.now));
+  const std::vector<ListColumn> columns = {
+      {"Requested"}, {"State"}, {"Duration"}, {"Trigger", true}, {"Result", true}};
+  return Panel(Tag("h2", "Recent jobs") + Tag("a", {{"href", "api/v1/jobs"}}, "JSON"),
+               rows.empty() ? Hint("No job has run yet. A schedule, an alert or a user starts one.")
+                            : ExpandableList("jobs", cluster, columns, rows));
 }
 
 Html AlertsPart(const Model& model, WallTime now) {
@@ -190,13 +116,9 @@ Html AlertsPart(const Model& model, WallTime now) {
                   Cell(table.columns[3], DecisionMark(alert)) +
                   Cell(table.columns[4], alert.reason) + Cell(table.columns[5], job));
     }
-    content = Details("part-alerts",
-                      DecisionMark(model.alerts.front()) + " " + model.alerts.front().alertname +
-                          " " + RelativeTime(model.alerts.front().at, now),
-                      MakeTable(table, rows));
+    content = MakeTable(table, rows);
   }
-  return Tag("section", {{"id", "alerts-received"}, {"aria-labelledby", "heading-alerts"}},
-             heading + content);
+  return Panel(heading, content);
 }
 
 }  // namespace warden::page

@@ -102,7 +102,11 @@ Html FindingList(const Cluster& cluster, WallTime now) {
     card += step.empty() ? Tag("p", line)
                          : Details(fmt::format("finding-{}-{}", i, cluster.name), line, step);
   }
-  return Tag("div", {{"class", "findings"}}, card);
+  const bool is_critical = lead.severity == Severity::kError;
+  const std::string tone = is_critical                           ? " bad"
+                           : lead.severity == Severity::kWarning ? " warn"
+                                                                 : "";
+  return Tag("div", {{"class", "findings" + tone}}, card);
 }
 
 Html RelativeTime(WallTime time, WallTime now) {
@@ -113,6 +117,10 @@ Html RelativeTime(WallTime time, WallTime now) {
 Html FullTime(WallTime time, WallTime now) {
   return Tag("time", {{"datetime", FormatTime(time)}},
              Tag("b", Relative(time, now)) + Tag("span", {{"class", "sub"}}, Absolute(time)));
+}
+
+std::string TriggerLabel(const std::string& description) {
+  return description == "by hand" ? "manual" : description;
 }
 
 std::string Several(const std::vector<std::string>& names, std::size_t shown) {
@@ -184,8 +192,9 @@ std::string EscapeQuery(std::string_view text) {
   return escaped;
 }
 
-std::string LinkTo(const Cluster& cluster) {
-  return "./?cluster=" + EscapeQuery(cluster.name);
+std::string LinkTo(const Cluster& cluster, View view) {
+  const std::string_view path = kViews.at(static_cast<std::size_t>(view)).path;
+  return std::string(path.empty() ? "./" : path) + "?cluster=" + EscapeQuery(cluster.name);
 }
 
 }  // namespace warden::page

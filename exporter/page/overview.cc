@@ -51,10 +51,10 @@ Html LastDrill(const Model& model, WallTime now) {
     const drill::DrillReceipt* drill = cluster.backups->LastDrill();
     if (drill && (!last || drill->finished > last->finished)) last = drill;
   }
-  if (last == nullptr) return configured ? Tag("li", "no restore drill yet") : Html();
+  if (last == nullptr) return configured ? Tag("li", "no drill yet") : Html();
   const Html mark = DrillMark(*last);
   return Tag("li", {{"class", "some"}},
-             "last restore drill " + mark + " " + RelativeTime(last->finished, now));
+             "last drill " + mark + " " + RelativeTime(last->finished, now));
 }
 
 Html Figures(const Model& model, const Reader& reader) {
@@ -154,17 +154,12 @@ Html Saved(const Cluster& cluster, WallTime now) {
   return SavedTimes(*cluster.backups, now);
 }
 
-Html Next(const Cluster& cluster, WallTime now) {
-  if (!cluster.backups || !cluster.backups->next_run) return "not scheduled";
-  return RelativeTime(*cluster.backups->next_run, now);
-}
-
 Html Row(const Cluster& cluster, std::span<const Column> columns, WallTime now) {
   const Member* leader = cluster.Leader();
-  const Html cells[] = {Voters(cluster),     leader != nullptr ? leader->Label() : "unknown",
-                        Versions(cluster),   Database(cluster),
-                        Saved(cluster, now), Next(cluster, now),
-                        Attention(cluster)};
+  const Html cells[] = {
+      RecoveryMark(cluster), Voters(cluster),   leader != nullptr ? leader->Label() : "unknown",
+      Versions(cluster),     Database(cluster), Saved(cluster, now),
+      Attention(cluster)};
   Html row =
       HeadCell(Tag("a", {{"href", LinkTo(cluster)}}, cluster.name) + " " + StateMark(cluster));
   for (std::size_t i = 0; i < std::size(cells); ++i) row += Cell(columns[i + 1], cells[i]);
@@ -175,10 +170,6 @@ Html Row(const Cluster& cluster, std::span<const Column> columns, WallTime now) 
 // The state of a cluster, the worst first.
 enum class Condition { kDown, kRefusesWrites, kDegraded, kBackups, kRight };
 
-bool Has(const Cluster& cluster, std::string_view alert) {
-  return std::ranges::find(cluster.findings, alert, &Finding::alert) != cluster.findings.end();
-}
-
 Condition ConditionOf(const Cluster& cluster) {
   if (cluster.state == State::kDown) return Condition::kDown;
   // Either alarm stops the writes of all members.
@@ -187,21 +178,24 @@ Condition ConditionOf(const Cluster& cluster) {
   return cluster.NeedsAttention(health::kBackups) ? Condition::kBackups : Condition::kRight;
 }
 
-// A planned absence needs no attention, but the cluster is not healthy either.
+}  // namespace
+
 bool HasPlannedAbsence(const Cluster& cluster) {
   return cluster.maintenance && cluster.voters_working < cluster.voters;
 }
 
-}  // namespace
+bool IsUnreachable(const Cluster& cluster) {
+  constexpr std::string_view kAlert = "EtcdClusterUnreachable";
+  return std::ranges::count(cluster.findings, kAlert, &Finding::alert) > 0;
+}
 
 std::string HeadlineOf(const Cluster& cluster) {
   const std::string working =
       cluster.name + (HasPlannedAbsence(cluster) ? " is in maintenance" : " is healthy");
   switch (ConditionOf(cluster)) {
     case Condition::kDown:
-      return cluster.name + (Has(cluster, "EtcdClusterUnreachable")
-                                 ? " is unreachable"
-                                 : " has no quorum and is rejecting writes");
+      return cluster.name + (IsUnreachable(cluster) ? " is unreachable"
+                                                    : " has no quorum and is rejecting writes");
     case Condition::kRefusesWrites:
       return cluster.name + " is rejecting writes (alarm: " + Join(cluster.alarms, ", ") + ")";
     case Condition::kBackups:
@@ -251,12 +245,12 @@ Html ClusterTable(const std::vector<const Cluster*>& clusters, const Reader& rea
   const Table table{.id = "clusters",
                     .caption = "Clusters by severity",
                     .columns = {{"Cluster"},
+                                {"Recoverable"},
                                 {"Voting members"},
                                 {"Leader"},
                                 {"Version"},
                                 {"Database"},
                                 {"Latest backup"},
-                                {"Next backup"},
                                 {"Problem", Column::Kind::kLong}}};
   Html rows;
   for (const Cluster* cluster : clusters) rows += Row(*cluster, table.columns, reader.now);
@@ -265,7 +259,7 @@ Html ClusterTable(const std::vector<const Cluster*>& clusters, const Reader& rea
 
 Html Overview(const Model& model, const Reader& reader) {
   Html html = Tag("h1", Headline(model));
-  if (model.clusters.size() > 1) html += Figures(model, reader);
+  if (model.clusters.size() > 1) html += FleetAnswers(model) + Figures(model, reader);
   if (model.clusters.size() > kShownInFull || !reader.state.empty()) html += Filter(reader);
   return html;
 }

@@ -27,30 +27,18 @@ Html Message(const Reader& reader) {
   return Tag("p", {{"class", "message"}, {"id", "message"}, {"role", "status"}}, reader.message);
 }
 
-// Tells readers without buttons who may take and pin backups.
-Html ActionsHint(const Model& model, const Reader& reader) {
-  const bool backups = std::ranges::any_of(
-      model.clusters, [](const Cluster& each) { return each.backups.has_value(); });
-  if (!backups || reader.may_act) return {};
-  const std::string_view hint =
-      reader.user.empty()
-          ? "Log in to take and pin backups. Configure users with --web.config.file."
-          : "Only the users in api.operators can take and pin backups on this page.";
-  return Tag("p", {{"class", "hint"}}, hint);
+// The cluster that the reader has selected, or the only one. Null: several are possible.
+const Cluster* FindSelected(const Model& model, const Reader& reader) {
+  const auto named = std::ranges::find(model.clusters, reader.cluster, &Cluster::name);
+  if (named != model.clusters.end()) return &*named;
+  const bool is_filtered = !reader.cluster.empty() || !reader.state.empty();
+  return model.clusters.size() == 1 && !is_filtered ? &model.clusters.front() : nullptr;
 }
 
-// One cluster by itself.
-std::string RenderOne(const Model& model, const Cluster& cluster, const Reader& reader) {
-  const Html main =
-      Tag("nav", {{"aria-label", "Breadcrumb"}}, Tag("a", {{"href", "./"}}, "All clusters")) +
-      Message(reader) + Tag("h1", HeadlineOf(cluster)) + ClusterSection(cluster, reader, true) +
-      ActionsHint(model, reader);
-  return FrameDocument({.title = cluster.name + ": " + std::string(StateName(cluster.state)),
-                        .version = model.version,
-                        .user = reader.user,
-                        .at = model.at,
-                        .now = reader.now},
-                       main);
+Html Breadcrumb(const Reader& reader) {
+  const std::string path(kViews.at(static_cast<std::size_t>(reader.view)).path);
+  return Tag("nav", {{"class", "breadcrumb"}, {"aria-label", "Breadcrumb"}},
+             Tag("a", {{"href", path.empty() ? "./" : path}}, "All clusters"));
 }
 
 Html NothingFound(const Model& model) {
@@ -59,30 +47,42 @@ Html NothingFound(const Model& model) {
          Tag("p", Tag("a", {{"href", "./"}}, "Show all clusters"));
 }
 
+Html FleetOverview(const Model& model, const Reader& reader) {
+  const std::vector<const Cluster*> wanted = Wanted(model, reader);
+  Html html = Overview(model, reader);
+  if (wanted.empty()) return html + NothingFound(model);
+  if (wanted.size() > 1) html += Panel({}, ClusterTable(wanted, reader));
+  if (wanted.size() > kShownInFull) return html;
+  for (const Cluster* cluster : wanted) html += ClusterSection(*cluster, reader, false);
+  return html;
+}
+
 }  // namespace
 
 std::string Render(const Model& model, const Reader& reader) {
-  const auto named = std::ranges::find(model.clusters, reader.cluster, &Cluster::name);
-  if (named != model.clusters.end()) return RenderOne(model, *named, reader);
-  const std::vector<const Cluster*> wanted = Wanted(model, reader);
-  const bool all = wanted.size() == model.clusters.size();
-  Html main = Message(reader) + Overview(model, reader);
-  if (wanted.empty()) {
-    main += NothingFound(model);
-  } else if (wanted.size() > kShownInFull) {
-    main += ClusterTable(wanted, reader);
-  } else {
-    if (wanted.size() > 1) main += ClusterTable(wanted, reader);
-    for (const Cluster* cluster : wanted) main += ClusterSection(*cluster, reader, false);
+  const Cluster* cluster = FindSelected(model, reader);
+  Frame frame{.version = model.version,
+              .user = reader.user,
+              .at = model.at,
+              .now = reader.now,
+              .view = reader.view};
+  Html main;
+  if (cluster != nullptr && model.clusters.size() > 1) {
+    frame.cluster = cluster->name;
+    main += Breadcrumb(reader);
   }
-  if (all) main += AlertsPart(model, reader.now);
-  main += ActionsHint(model, reader);
-  return FrameDocument({.title = Headline(model),
-                        .version = model.version,
-                        .user = reader.user,
-                        .at = model.at,
-                        .now = reader.now},
-                       main);
+  main += Message(reader);
+  if (reader.view != View::kOverview) {
+    frame.title = TitleOf(reader.view, cluster);
+    main += Tag("h1", frame.title) + ViewContent(model, cluster, reader);
+  } else if (cluster != nullptr) {
+    frame.title = HeadlineOf(*cluster);
+    main += Tag("h1", frame.title) + ClusterSection(*cluster, reader, true);
+  } else {
+    frame.title = Headline(model);
+    main += FleetOverview(model, reader);
+  }
+  return FrameDocument(frame, main);
 }
 
 }  // namespace warden::page

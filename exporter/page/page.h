@@ -5,6 +5,8 @@
 // any proxy. It can be read without scripts, by a screen reader, on a phone and on paper.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <string>
 #include <string_view>
 
@@ -26,6 +28,25 @@ inline constexpr std::string_view kTake = "take";
 inline constexpr std::string_view kPin = "pin";
 inline constexpr std::string_view kUnpin = "unpin";
 
+enum class View { kOverview, kBackups, kJobs, kDrills, kKeys };
+
+struct ViewInfo {
+  View view;
+  std::string_view path;   // one segment, so that all views share their relative links
+  std::string_view label;  // in the navigation bar
+  std::string_view title;
+};
+// In the order of View.
+inline constexpr std::array<ViewInfo, 5> kViews = {{
+    {View::kOverview, "", "Overview", "Overview"},
+    {View::kBackups, "backups", "Backups", "Backups"},
+    {View::kJobs, "jobs", "Jobs", "Jobs"},
+    {View::kDrills, "drills", "Drills", "Drills"},
+    {View::kKeys, "keys", "Keys", "Key history"},
+}};
+
+inline constexpr std::size_t kBackupsPerPage = 50;
+
 // Who reads, and what of it they want to see.
 struct Reader {
   std::string cluster;  // as ?cluster= has it: a name, or a part of some; empty: all
@@ -40,6 +61,9 @@ struct Reader {
   std::string message;  // what became of a form, one line; empty: none was sent
   WallTime now{};
   bool may_see_keys = false;  // their names, never their values
+  View view = View::kOverview;
+  std::string backup = {};  // the ID of the backup to expand; it overrides `page_number`
+  std::size_t page_number = 1;
 };
 
 std::string Render(const Model& model, const Reader& reader);
@@ -48,7 +72,7 @@ std::string Render(const Model& model, const Reader& reader);
 // status page, as "../".
 std::string RenderMessage(std::string_view title, std::string_view text, std::string_view base);
 
-// A page with other content in the frame and look of the status page.
+// A page of the manual in the frame and look of the status page.
 std::string RenderContent(std::string_view title, const Html& content, std::string_view base);
 
 // The text as a value in the query of a link.

@@ -135,7 +135,8 @@
   const pause = document.createElement("button");
   pause.type = "button";
   pause.id = "pause";
-  pause.textContent = "Pause updates";
+  pause.textContent = "Pause";
+  pause.setAttribute("aria-label", "Pause updates");
   pause.setAttribute("aria-pressed", "false");
   pause.addEventListener("click", () => {
     paused = !paused;

@@ -1,5 +1,6 @@
 #include <array>
 
+#include "exporter/base/wording.h"
 #include "exporter/diagnosis/alert_table.h"
 #include "exporter/page/sections.h"
 
@@ -14,7 +15,13 @@ Html CheckMark(health::CheckState state) {
 Html CheckRow(health::CheckId id, const health::RecoveryCheck& check, const std::string& cluster,
               WallTime now) {
   Html details;
-  if (check.evidence) details += "As of " + RelativeTime(*check.evidence, now) + ". ";
+  Html mark = CheckMark(check.state);
+  if (check.evidence && check.state == health::CheckState::kVerified) {
+    // The text of a verified check already has a time in it.
+    mark = Tag("span", {{"title", "as of " + Absolute(*check.evidence)}}, mark);
+  } else if (check.evidence) {
+    details += "As of " + RelativeTime(*check.evidence, now) + ". ";
+  }
   if (!check.next_step.empty()) {
     details +=
         "Next step: " + WithCode(diagnosis::FormatFirstStep({.advice = check.next_step}, cluster));
@@ -22,20 +29,22 @@ Html CheckRow(health::CheckId id, const health::RecoveryCheck& check, const std:
   Html description = check.text;
   if (!details.empty()) description += Tag("span", {{"class", "sub"}}, details);
   return Tag("div", {{"data-check", std::string(health::CheckName(id))}},
-             Tag("dt", Tag("span", health::CheckLabel(id)) + " " + CheckMark(check.state)) +
-                 Tag("dd", description));
+             Tag("dt", Tag("span", health::CheckLabel(id)) + " " + mark) + Tag("dd", description));
 }
 
 }  // namespace
 
 Html RecoveryPart(const Cluster& cluster, WallTime now) {
-  if (!cluster.recovery || !cluster.backups) return {};
+  const Html heading = Tag("h3", "Recovery checks");
+  if (!cluster.backups) return Panel(heading, BackupsNotConfigured());
+  if (!cluster.recovery) return {};
   const health::Recoverability& recovery = *cluster.recovery;
   Html rows;
   for (const health::CheckId id : health::kAllChecks) {
     if (recovery[id].applies) rows += CheckRow(id, recovery[id], cluster.name, now);
   }
-  return Tag("h3", recovery.Headline()) + Tag("dl", {{"class", "checks"}}, rows);
+  return Panel(heading + Tag("a", {{"href", "docs/recoverability"}}, "How they work"),
+               Tag("dl", {{"class", "checks"}}, rows));
 }
 
 }  // namespace warden::page

@@ -15,9 +15,11 @@ namespace {
 constexpr double kLeft = 2;
 constexpr double kNow = 93;
 constexpr double kRight = 98;
+constexpr double kLabelPercent = 8;
 constexpr int kLaneHeight = 40;
 constexpr int kAxisHeight = 22;
 constexpr std::size_t kMarksMax = 400;
+constexpr Seconds kShortest{300};  // so that the first backups do not cover each other
 constexpr Seconds kHour{3600};
 constexpr Seconds kDay{24 * 3600};
 
@@ -26,14 +28,17 @@ struct Tick {
   std::string_view text;
   bool minor = false;  // left out where there is little room
 };
-constexpr std::array<Tick, 8> kTicks = {{{kHour, "1 h"},
-                                         {6 * kHour, "6 h"},
-                                         {kDay, "1 day"},
-                                         {3 * kDay, "3 days", true},
-                                         {7 * kDay, "1 week"},
-                                         {30 * kDay, "1 month"},
-                                         {120 * kDay, "4 months", true},
-                                         {365 * kDay, "1 year"}}};
+constexpr std::array<Tick, 11> kTicks = {{{Seconds(60), "1 min", true},
+                                          {Seconds(180), "3 min"},
+                                          {Seconds(900), "15 min"},
+                                          {kHour, "1 h"},
+                                          {6 * kHour, "6 h"},
+                                          {kDay, "1 day"},
+                                          {3 * kDay, "3 days", true},
+                                          {7 * kDay, "1 week"},
+                                          {30 * kDay, "1 month"},
+                                          {120 * kDay, "4 months", true},
+                                          {365 * kDay, "1 year"}}};
 
 std::string Number(double value) {
   std::array<char, 32> text{};
@@ -45,15 +50,15 @@ std::string Number(double value) {
 class Scale {
  public:
   Scale(Nanoseconds oldest, WallTime now)
-      : longest_(std::max<Nanoseconds>(oldest, 6 * kHour)), now_(now) {}
+      : longest_(std::max<Nanoseconds>(oldest, kShortest)), now_(now) {}
 
   std::string At(WallTime time) const {
     if (time > now_) return Number(kRight) + "%";
     return At(now_ - time);
   }
-  std::string At(Nanoseconds age) const {
-    const double part = Place(age) / Place(longest_);
-    return Number(kNow - std::min(part, 1.0) * (kNow - kLeft)) + "%";
+  std::string At(Nanoseconds age) const { return Number(PercentAt(age)) + "%"; }
+  double PercentAt(Nanoseconds age) const {
+    return kNow - std::min(Place(age) / Place(longest_), 1.0) * (kNow - kLeft);
   }
   // The time that is so many percent of the width to the left of `time`.
   WallTime LeftOf(WallTime time, double percent) const {
@@ -61,7 +66,6 @@ class Scale {
         Place(std::max(now_ - time, Nanoseconds(0))) + percent / (kNow - kLeft) * Place(longest_);
     return now_ - std::chrono::duration_cast<Nanoseconds>(std::expm1(place) * kHour);
   }
-  Nanoseconds longest() const { return longest_; }
 
  private:
   static double Place(Nanoseconds age) { return std::log1p(ToSeconds(age) / ToSeconds(kHour)); }
@@ -88,7 +92,7 @@ std::string DescribeVerification(const backup::Brief& backup) {
 
 std::string Describe(const backup::Brief& backup, WallTime now) {
   std::string text = Absolute(backup.created) + ", " + DescribeVerification(backup) + ", " +
-                     FormatBytes(backup.size_bytes) + ", " + backup.asked_by;
+                     FormatBytes(backup.size_bytes) + ", " + TriggerLabel(backup.asked_by);
   if (backup.pinned(now)) text += ", pinned";
   return text;
 }
@@ -118,8 +122,10 @@ Html Axis(const Scale& scale, int height) {
                     Tag("text", {{"x", x}, {"y", letters}, {"text-anchor", "middle"}}, text));
   };
   for (const Tick& each : kTicks) {
-    // One that would touch the oldest mark's edge says no more than that.
-    if (each.age > scale.longest()) break;
+    // A label must neither be cut off at the left edge nor run into "now".
+    const double percent = scale.PercentAt(each.age);
+    if (percent < kLeft + kLabelPercent / 2) break;
+    if (percent > kNow - kLabelPercent) continue;
     tick(scale.At(each.age), each.text, each.minor ? "tick minor" : "tick");
   }
   tick(Number(kNow) + "%", "now", "tick now");
@@ -198,8 +204,10 @@ Html FailureLane(const Backups& backups, const Scale& scale, int top) {
   return html;
 }
 
-Html Legend() {
-  const auto entry = [](std::string_view symbol, std::string_view text) {
+// Explains only the marks that the chart uses.
+Html Legend(const Html& chart) {
+  const auto entry = [&](std::string_view symbol, std::string_view text) {
+    if (chart.markup().find("\"#" + std::string(symbol) + "\"") == std::string::npos) return Html();
     // A pin is above the backup that it protects.
     const std::string y = symbol == "mark-pin" ? "19" : "10";
     const Html mark =
@@ -208,7 +216,7 @@ Html Legend() {
     return Tag("li", mark + " " + text);
   };
   return Tag("ul", {{"class", "legend"}, {"aria-label", "Marks in the timeline"}},
-             entry("mark-3", "hash verified by a quorum") + entry("mark-2", "file only") +
+             entry("mark-3", "verified by quorum") + entry("mark-2", "file only") +
                  entry("mark-0", "checksum only") + entry("mark-bad", "quarantined or failed") +
                  entry("mark-pin", "pinned") + entry("mark-copy", "copy") +
                  entry("mark-next", "next backup"));
@@ -219,7 +227,7 @@ std::string Summary(const Backups& backups, WallTime now) {
                      Relative(backups.backups().back().created, now) + ", latest " +
                      Relative(backups.backups().front().created, now);
   if (backups.next_run) text += ", next " + Relative(*backups.next_run, now);
-  return text + ". The table below lists the newest backups.";
+  return text + ".";
 }
 
 }  // namespace
@@ -252,7 +260,7 @@ Html Timeline(const Cluster& cluster, WallTime now) {
            {"role", "img"},
            {"aria-label", "Backup timeline for " + cluster.name + ": " + Summary(backups, now)}},
           svg) +
-          Tag("figcaption", Legend()));
+          Tag("figcaption", Legend(svg)));
 }
 
 Html TimelineSymbols() {

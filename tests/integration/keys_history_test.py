@@ -134,7 +134,7 @@ class History(ArchiveTest):
         )
         self.assertEqual(1, page.value("archive_changes_total", operation="put", resource="other"))
         self.assertIn('reason="120 keys in /app/"', request(self.warden.url + "/metrics").text)
-        for path in ("/metrics", "/", "/api/v1/status"):
+        for path in ("/metrics", "/", "/backups", "/jobs", "/drills", "/keys", "/api/v1/status"):
             self.assertNotIn("customer", request(self.warden.url + path).text)
         self.warden.stop()
         self.warden.start()

@@ -12,6 +12,7 @@ import os
 import re
 import subprocess
 import sys
+import tempfile
 import threading
 import unittest
 import zipfile
@@ -33,6 +34,7 @@ from lab.web import request
 USER, PASSWORD = "alice", "wonder"
 HASH = "$2b$04$abcdefghijklmnopqrstuuetGRvO6QNMBbbIoo5tpQkbPXg26U9Qu"
 WIDE, NARROW = (1280, 900), (390, 844)
+SMALL_PHONE = (360, 560)  # without the browser's own bars
 DEAD = "http://127.0.0.1:1"
 HARNESS = Path(__file__).with_name("harness")
 
@@ -177,6 +179,23 @@ class PageTest(LabTest):
         """Only regions of their own may scroll sideways."""
         self.assertLessEqual(page.evaluate("document.scrollingElement.scrollWidth"), width)
 
+    def check_answers(self, page: Page, health: str, recovery: str) -> None:
+        """Both answers are on the first screen, of a small phone too. Only "Yes" is green."""
+        for size in (SMALL_PHONE, WIDE):
+            page.resize(*size)
+            for name, expected in (("health", health), ("recovery", recovery)):
+                card = f"[data-answer={name}]"
+                self.assertEqual(expected, page.text(f"{card} strong"), page.text())
+                element = f"document.querySelector('{card}')"
+                bottom = page.evaluate(f"{element}.getBoundingClientRect().bottom + scrollY")
+                self.assertLessEqual(bottom, size[1], name)
+                self.assertEqual(expected == "Yes", page.evaluate(f"{element}.matches('.ok')"))
+
+    def navigate(self, page: Page, label: str) -> None:
+        links = "[...document.querySelectorAll('#views a')]"
+        page.after_load(lambda: page.evaluate(f"{links}.find(e => e.text === '{label}').click()"))
+        self.assertEqual(label, page.text("#views [aria-current]"))
+
 
 class States(PageTest):
     """What people see in the situations that there are."""
@@ -193,10 +212,11 @@ class States(PageTest):
         for name in ("<b>", *"abcd"):
             self.prod.etcdctl("put", f"/registry/secrets/shop/{name}", "k8s:enc:PRIVATE")
         self.prod.etcdctl("del", "--prefix", "/registry/secrets/")
-        wait_until(lambda: has("/", "5 objects"), 60, "the page has the deletion")
-        self.assertFalse(has("/", "PRIVATE"))
+        wait_until(lambda: has("/keys", "5 objects"), 60, "the page has the deletion")
+        self.assertFalse(has("/keys", "PRIVATE"))
         page = self.open(warden.url.replace("//", f"//{USER}:{PASSWORD}@"))
-        page.click("#part-changes-lab > summary")
+        self.assertIn("1 incident", page.text())
+        self.navigate(page, "Keys")
         page.click(".incidents summary")
         self.assertRegex(page.text("div.incidents"), r"(?s)shop/<b>.*keys restore --incident \d+-")
         self.assertEqual(1, page.evaluate("document.querySelectorAll('rect.deletions').length"))
@@ -211,30 +231,65 @@ class States(PageTest):
         self.assertRegex(page.text("h1"), r"prod.*\bhealthy.*backups")
         self.assert_shows(page, self.clusters_of(warden)["prod"], "EtcdBackupMissing")
         self.assertIn("3 of 3", page.text())
+        self.check_answers(page, "Yes", "At risk")
         self.check_looks(page, "empty")
 
     def test_healthy(self) -> None:
         warden = self.serve_healthy()
+        wait_until(
+            lambda: self.clusters_of(warden)["prod"]["recoverability"]["state"] == "verified",
+            120,
+            "the backups are uploaded and every check is verified",
+            [warden],
+            1,
+        )
         page = self.open(warden.url)
         self.assertRegex(page.text("h1"), r"prod.*\bhealthy$", page.text())
-        for words in ("3 of 3", "passed", "KubeletDown"):
+        self.check_answers(page, "Yes", "Yes")
+        for words in ("3 of 3", "passed"):
             self.assertIn(words, page.text())
+        self.assertGreater(page.evaluate("document.querySelector('.sizes .line').getBBox().width"), 500)
         self.check_looks(page, "healthy")
+        page.resize(*NARROW)
+        self.assertLess(page.evaluate("document.scrollingElement.scrollHeight"), 3 * NARROW[1])
         page.evaluate("document.querySelectorAll('details').forEach(each => each.open = true)")
         page.screenshot(self.state / "healthy-opened.png")
         self.check_access(page)
         page.emulate("print")
         page.screenshot(self.state / "healthy-printed.png")
+        page.emulate()
+        self.check_backups(warden, page)
+        for label, words in (("Jobs", "KubeletDown"), ("Drills", "passed"), ("Keys", "archive")):
+            self.navigate(page, label)
+            self.assertIn(words, page.text())
+            page.evaluate("document.querySelector('.rows summary')?.click()")
+            self.check_looks(page, label.lower())
+
+    def check_backups(self, warden: WardenThatEndsWell, page: Page) -> None:
+        """A backup takes one line, and its details have commands that refer to it."""
+        self.navigate(page, "Backups")
+        rows = "[...document.querySelectorAll('#backups-prod summary')]"
+        for size in (NARROW, WIDE):
+            page.resize(*size)
+            self.assertLess(max(page.evaluate(f"{rows}.map(e => e.offsetHeight)")), 45, size)
+        page.click("#backups-prod summary")
+        newest = max((warden.config.parent / "prod").glob("2*.json")).stem
+        commands = "[...document.querySelectorAll('#backups-prod [open] pre')].map(e => e.innerText)"
+        restore, drill = (each.partition("etcd-warden")[2].split() for each in page.evaluate(commands))
+        self.assertEqual(["recover", "--from", newest, "--cluster", "prod"], restore)
+        config = f"--config.file={warden.config}"
+        self.assertIn(newest, warden.command.output(*drill, config, "--dry-run"))
+        self.check_looks(page, "backups")
 
     def serve_healthy(self) -> WardenThatEndsWell:
         """Backups of three months, copies, a drill, and alerts that came in."""
-        copies = self.state / "copies"
-        copies.mkdir()
+        # A destination on the backup directory's own disk would not count as off-site.
+        copies = self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm"))
         backup = {
             "directory": "prod",
             "schedules": [{"cron": "0 * * * *"}],
             "objective": "2h",
-            "destinations": [{"name": "nas", "remote": str(copies)}],
+            "destinations": [{"name": "nas", "remote": copies}],
             "drill": {"etcd": [self.prod.release.server]},
         }
         warden = self.serve_clusters(
@@ -279,11 +334,17 @@ class States(PageTest):
         texts = {each["cause"]: each["text"] for one in clusters for each in one["findings"]}
         for cause in ("cluster_unreachable", "member_count"):
             self.assertIn(texts[cause], page.text())
-        for words in ("unreachable", "quarantined"):
+        for words in ("unreachable", "quarantine"):
             self.assertIn(words, page.text())
         names = page.evaluate("[...document.querySelectorAll('section.cluster')].map(e => e.id)")
         self.assertEqual(["cluster-edge", "cluster-staging", "cluster-prod"], names)
+        self.check_answers(page, "Unreachable", "At risk")
         self.check_looks(page, "degraded")
+        page.goto(f"{warden.url}/?cluster=staging")
+        self.check_answers(page, "Degraded", "At risk")
+        self.check_looks(page, "degraded-cluster")
+        self.navigate(page, "Backups")
+        self.assertIn("quarantined", page.text("#backups-staging"))
 
     def take(self, warden: WardenThatEndsWell, cluster: str) -> str:
         answer = request(
@@ -326,7 +387,7 @@ class States(PageTest):
         self.assertEqual(11, page.evaluate(shown))
         self.assertEqual("filter", page.evaluate("document.activeElement.id"))
         page.goto(f"{warden.url}/?cluster=site-200")
-        self.assertIn("site-200: down", page.evaluate("document.title"))
+        self.assertIn("site-200 is unreachable", page.evaluate("document.title"))
         self.assertEqual(1, page.evaluate("document.querySelectorAll('section.cluster').length"))
         page.goto(f"{warden.url}/?state=down")
         page.wait_for(f"{shown} === 40 || document.getElementById('reload').click()", 90)
@@ -357,7 +418,7 @@ class Interactions(PageTest):
         paused = self.open(warden.url)
         paused.click("#pause")
         self.assertEqual("true", paused.evaluate("document.getElementById('pause').ariaPressed"))
-        page.evaluate("document.querySelector('#members-staging').parentElement.focus()")
+        page.evaluate("document.querySelector('#members-staging summary').focus()")
         page.resize(1280, 500)
         page.evaluate("window.scrollTo(0, 50)")
         page.evaluate("window.witness = document.querySelector('h1')")
@@ -367,8 +428,8 @@ class Interactions(PageTest):
         self.assertNotEqual(headline, page.text("h1"))
         self.assertIn(page.text("h1"), page.evaluate("document.title"))
         self.assertEqual(50, page.evaluate("window.scrollY"))
-        focused = page.evaluate("document.activeElement.getAttribute('aria-labelledby')")
-        self.assertEqual("members-staging-caption", focused)
+        focused = page.evaluate("document.activeElement.parentElement.id")
+        self.assertEqual("member-staging-0", focused)
         self.assertTrue(page.evaluate("window.witness.isConnected"))
         for other in (hidden, paused):
             self.assertNotIn("unreachable", other.text())
@@ -379,6 +440,7 @@ class Interactions(PageTest):
         page.click("#reload")
         page.wait_for("document.getElementById('live').innerText.startsWith('Connection lost')")
         self.assertIn("unreachable", page.text(), "what was known stays")
+        self.assertIn("grayscale", page.evaluate("getComputedStyle(window.main).filter"))
         page.screenshot(self.state / "lost.png", whole=False)
         # The browser says so as well.
         page.complaints.clear()
@@ -401,7 +463,7 @@ class Interactions(PageTest):
             page.press("Tab", 9)
             seen.add(page.evaluate("document.activeElement.outerHTML.slice(0, 120)"))
         links = page.evaluate(
-            "[...document.querySelectorAll('main a, footer a')].map(e => e.outerHTML.slice(0, 120))"
+            "[...document.querySelectorAll('a:not(.skip)')].map(e => e.outerHTML.slice(0, 120))"
         )
         self.assertLessEqual(set(links), seen)
 
@@ -433,6 +495,21 @@ class Interactions(PageTest):
         page.click("a[href='#manual-pages']")
         self.assertTrue(is_on_screen("#manual-pages"))
 
+    def test_the_manual_shows_whole_examples_and_excerpts(self) -> None:
+        warden = self.serve_clusters(cluster_section(self.prod))
+        page = self.open(f"{warden.url}/docs/restore")
+        examples = "[...document.querySelectorAll('pre')]"
+        for size in (NARROW, WIDE):
+            page.resize(*size)
+            hidden = page.evaluate(f"{examples}.map(e => e.scrollWidth - e.clientWidth)")
+            self.assertEqual({0}, set(hidden), size)
+        # A table of 100 columns is unreadable if it wraps.
+        widen = "(e.firstChild.textContent = 'x'.repeat(100), e.firstChild.getClientRects().length)"
+        self.assertEqual({1}, set(page.evaluate(f"{examples}.map(e => {widen})")))
+        page.goto(f"{warden.url}/docs/?q=defragmenting+the+leader")
+        self.assertRegex(page.text(".results li mark"), "(?i)defrag|leader")
+        self.check_looks(page, "search")
+
     def test_without_scripts_it_can_be_read(self) -> None:
         sections = [cluster_section(self.prod, f"site-{number}") for number in range(12)]
         warden = self.serve_clusters(*sections)
@@ -446,7 +523,7 @@ class Interactions(PageTest):
         wait_until(shows_all, 90, "the page calls all 12 clusters working", [warden], 1)
         self.assertFalse(page.evaluate("!!document.getElementById('pause')"))
         page.after_load(lambda: page.click("a[href='./?cluster=site-3']"))
-        self.assertIn("site-3: ok", page.evaluate("document.title"))
+        self.assertIn("site-3 is healthy", page.evaluate("document.title"))
         page.goto(warden.url)
         page.evaluate("document.getElementById('filter').value = 'ite-1'")
         page.after_load(lambda: page.click("form.filter button"))
@@ -465,6 +542,7 @@ class Interactions(PageTest):
         # The look at the catalogue may be a few seconds older.
         there = "document.getElementById('backups-prod')"
         page.wait_for(f"document.getElementById('reload').click() || !!{there}")
+        self.assertEqual("/backups", page.evaluate("location.pathname"))
         self.assertIn("user alice", page.text("#backups-prod"))
         page.click("#backups-prod details summary")
         page.evaluate("document.querySelector('#backups-prod input[name=reason]').focus()")
@@ -479,7 +557,7 @@ class Interactions(PageTest):
         self.assertIn(file.stem, page.text("#message"))
         self.assertIn("user alice: a <b>careful</b> reason", page.text("#backups-prod"))
         self.assertEqual("user alice", json.loads(file.read_text())["holds"][0]["by"])
-        page.after_load(lambda: page.click("#backups-prod form button"))
+        page.after_load(lambda: page.click("form[action='actions/unpin'] button"))
         self.assertIn(file.stem, page.text("#message"))
         self.assertFalse(json.loads(file.read_text()).get("holds"))
         self.check_stranger(warden, page)

@@ -272,7 +272,7 @@ warden_test(health_test
   DEPENDS warden_health warden_test_databases)
 
 warden_test(page_test
-  SOURCES page/html_test.cc page/json_test.cc page/page_test.cc
+  SOURCES page/html_test.cc page/json_test.cc page/page_test.cc page/views_test.cc
   DEPENDS warden_page warden_test_databases)
 
 warden_test(manual_test

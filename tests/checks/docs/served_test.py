@@ -78,7 +78,7 @@ class ServedManual(unittest.TestCase):
     def crawl(cls) -> list[str]:
         """Follows all links from the status page to the manual; the links that do not work."""
         failures = []
-        waiting = [(f"{cls.warden.url}/", "")]
+        waiting = [(f"{cls.warden.url}/{view}", "") for view in ("", "keys")]
         while waiting:
             url, source = waiting.pop()
             if url in cls.documents:

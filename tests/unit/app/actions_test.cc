@@ -27,7 +27,7 @@ class ActionsTest : public PageTest {
  protected:
   // Of the form on the page that this user sees.
   std::string TokenOf(const std::string& user, const std::string& action) {
-    const std::string page = GetAs(user, "/").body;
+    const std::string page = GetAs(user, "/backups?cluster=prod").body;
     const std::string form = "action=\"actions/" + action + "\">";
     const std::size_t begin = page.find(form);
     if (begin == std::string::npos) return "";
@@ -57,7 +57,7 @@ TEST_F(ActionsTest, TakesABackupForAUser) {
   ASSERT_EQ(reply.code, 303) << reply.body;
   const std::string location = reply.headers.at("location");
   const std::string job = location.substr(location.find("job=") + 4);
-  EXPECT_EQ(location, "../?cluster=prod&done=take&job=" + job);
+  EXPECT_EQ(location, "../backups?cluster=prod&done=take&job=" + job);
   const auto found = runtime_->FindJob(job);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->trigger.by, "user alice");
@@ -66,7 +66,8 @@ TEST_F(ActionsTest, TakesABackupForAUser) {
   EXPECT_TRUE(log_.Contains("by=\"user alice\""));
   const std::string page = GetAs(kAlice, location.substr(2)).body;
   EXPECT_TRUE(testing::HasParts(MessageOn(page), {job, "queued"}));
-  EXPECT_TRUE(Has(page, "id=\"job-prod-" + job + "\"")) << "the page is no older than the job";
+  EXPECT_TRUE(Has(GetAs(kAlice, "/jobs?cluster=prod").body, "id=\"job-prod-" + job + "\""))
+      << "the page is no older than the job";
 }
 
 TEST_F(ActionsTest, PinsAndUnpins) {
@@ -82,7 +83,7 @@ TEST_F(ActionsTest, PinsAndUnpins) {
   EXPECT_EQ(holds[0].reason, "before the upgrade to 3.6");
   EXPECT_EQ(*holds[0].until - holds[0].since, Seconds(30 * 86'400));
   const std::string location = pinned.headers.at("location");
-  EXPECT_EQ(location, "../?cluster=prod&done=pin&backup=" + backup::IdOfBackup(1) +
+  EXPECT_EQ(location, "../backups?cluster=prod&done=pin&backup=" + backup::IdOfBackup(1) +
                           "#backup-prod-" + backup::IdOfBackup(1));
   const std::string page = GetAs(kAlice, location.substr(2, location.find('#') - 2)).body;
   testing::Transcribe(MessageOn(page));
@@ -197,7 +198,7 @@ TEST_F(ActionsTest, OnlyOperatorsAct) {
   more_config_ = "api: {operators: [alice]}\n";
   ServeWithUsers();
   AddBackup(1);
-  const std::string page = GetAs(kBob, "/").body;
+  const std::string page = GetAs(kBob, "/backups?cluster=prod").body;
   EXPECT_FALSE(Has(page, "actions/")) << page;
   EXPECT_TRUE(Has(page, "api.operators"));
   const std::string token = TokenOf(kAlice, "take");

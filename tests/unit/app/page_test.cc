@@ -27,8 +27,9 @@ TEST_F(PageTest, ShowsEveryClusterWithoutAnybodyLoggedIn) {
   testing::Transcribe(HeadingOn(reply.body));
   EXPECT_TRUE(Has(reply.body, "docs/EtcdClusterUnreachable?"));
   EXPECT_TRUE(Has(reply.body, "docs/EtcdBackupMissing?"));
-  EXPECT_TRUE(Has(reply.body, "Alertmanager"));
-  EXPECT_FALSE(Has(reply.body, ">Received<")) << "there is no table of alerts";
+  const std::string jobs = Get(port_, "/jobs").body;
+  EXPECT_TRUE(Has(jobs, "Alertmanager"));
+  EXPECT_FALSE(Has(jobs, ">Received<")) << "there is no table of alerts";
   EXPECT_FALSE(Has(reply.body, "method=\"post\""));
   testing::Transcribe(HeadingOn(Get(port_, "/?cluster=watched").body));
 }
@@ -41,6 +42,20 @@ TEST_F(PageTest, ForbidsWhatDoesNotBelongToIt) {
   EXPECT_EQ(reply.headers.at("x-content-type-options"), "nosniff");
   EXPECT_EQ(reply.headers.at("cache-control"), "no-store");
   EXPECT_FALSE(Get(port_, "/metrics").headers.contains("content-security-policy"));
+}
+
+TEST_F(PageTest, EveryViewRequiresTheLoginAndSetsThePolicy) {
+  ServeWithUsers();
+  for (const page::ViewInfo& each : page::kViews) {
+    const std::string path = "/" + std::string(each.path);
+    EXPECT_EQ(Get(port_, path).code, 401) << path;
+    for (const char* query : {"", "?cluster=prod", "?cluster=watched"}) {
+      const HttpReply reply = GetAs(kAlice, path + query);
+      ASSERT_EQ(reply.code, 200) << path << query;
+      EXPECT_EQ(reply.headers.at("content-security-policy"), page::kContentSecurityPolicy);
+    }
+  }
+  EXPECT_EQ(GetAs(kAlice, "/backups?cluster=moon").code, 404);
 }
 
 TEST_F(PageTest, HeadersOfTheWebConfigurationWin) {
@@ -72,6 +87,7 @@ TEST_F(PageTest, StandsBehindAPrefix) {
   Serve("", options);
   EXPECT_EQ(Get(port_, "/").code, 302);
   EXPECT_EQ(Get(port_, "/warden/").code, 200);
+  EXPECT_EQ(Get(port_, "/warden/backups").code, 200);
   EXPECT_EQ(Get(port_, "/warden/" + page::PathOf(page::Script())).code, 200);
   EXPECT_EQ(Get(port_, "/warden/api/v1/status").code, 200);
   EXPECT_EQ(Get(port_, "/api/v1/status").code, 404);
@@ -96,7 +112,7 @@ TEST_F(PageTest, TellsWhatBecameOfAlerts) {
                  {{"Authorization", "Bearer t0ken"}})
                 .code,
             202);
-  const std::string page = Get(port_, "/").body;
+  const std::string page = Get(port_, "/jobs?cluster=prod").body;
   EXPECT_TRUE(testing::HasParts(page, {"<caption", " 2 ", "Alertmanager", ">Received<"}));
   EXPECT_TRUE(Has(page, "Etcd&lt;b&gt;Down"));
   EXPECT_TRUE(Has(page, "<span class=\"mark ok\">accepted</span>"));
@@ -125,7 +141,7 @@ TEST(RecentAlerts, KeepsTheNewest) {
 TEST_F(PageTest, ShowsWhatIsInTheCatalogue) {
   Serve();
   AddBackup(1);
-  const std::string page = Get(port_, "/").body;
+  const std::string page = Get(port_, "/backups?cluster=prod&page=-x").body;
   EXPECT_TRUE(Has(page, "id=\"backup-prod-" + backup::IdOfBackup(1) + "\"")) << page;
   EXPECT_TRUE(Has(page, "alert EtcdMemberDown"));
 }

@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "exporter/manual/excerpt.h"
+
 namespace warden::manual {
 namespace {
 
@@ -47,6 +49,21 @@ TEST(ManualSearch, FindsARunbookThroughACommonQuestion) {
 
 TEST(ManualSearch, LeadsToTheErrorCatalogueForAnUnknownLogLine) {
   EXPECT_EQ(Search("etcdmain: the backup xyzzy has plugh").at(0).link, "errors");
+}
+
+TEST(ManualSearch, GivesEachResultAShortExcerptWithTheMatchesMarked) {
+  for (const char* query : {"defragmenting", "restore a deleted namespace", "<script> quota"}) {
+    std::string excerpts;
+    for (const SearchResult& result : Search(query)) {
+      const std::string excerpt = RenderExcerpt(result.link, query).markup();
+      EXPECT_TRUE(excerpt.starts_with("<p>")) << result.link;
+      EXPECT_LT(excerpt.size(), 1200U) << result.link;
+      excerpts += excerpt;
+    }
+    EXPECT_NE(excerpts.find("<mark>"), std::string::npos) << query;
+    EXPECT_EQ(excerpts.find("<script>"), std::string::npos) << query;
+  }
+  EXPECT_TRUE(RenderExcerpt("no-such-page#x", "quota").empty());
 }
 
 TEST(ManualSearch, FindsNothingWithoutAKnownWord) {

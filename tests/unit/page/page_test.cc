@@ -4,8 +4,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/page/assets.h"
-#include "tests/unit/page/markup.h"
-#include "tests/unit/page/models.h"
+#include "tests/unit/page/pages.h"
 #include "tests/unit/support/golden_text.h"
 #include "tests/unit/support/has_parts.h"
 #include "tests/unit/support/incident.h"
@@ -15,6 +14,7 @@ namespace {
 
 using testing::BackupsOf;
 using testing::ClusterOf;
+using testing::DegradedCluster;
 using testing::Has;
 using testing::HealthyCluster;
 using testing::kNow;
@@ -22,102 +22,12 @@ using testing::Markup;
 using testing::ModelOf;
 using testing::Operator;
 using testing::ReadMarkup;
+using testing::SoundPage;
+using testing::TextOf;
+using testing::Viewing;
 using testing::Visitor;
 using warden::testing::FailStatus;
 using warden::testing::MakeView;
-
-// Returns the text inside the first such element, with a line for each block.
-std::string TextOf(const std::string& page, const std::string& element) {
-  const std::set<std::string> blocks = {"/caption", "/dd", "/div", "/h1",      "/h2",    "/h3",
-                                        "/h4",      "/li", "/p",   "/summary", "/title", "/tr"};
-  const std::size_t end = page.find("</" + element + ">");
-  std::string text;
-  std::string line;
-  for (std::size_t at = page.find("<" + element); at < end;) {
-    const std::size_t begin = page.find('>', at) + 1;
-    if (blocks.contains(page.substr(at + 1, begin - at - 2)) && !line.empty()) {
-      text += std::exchange(line, "") + "\n";
-    }
-    at = page.find('<', begin);
-    const std::string_view piece = Trim(std::string_view(page).substr(begin, at - begin));
-    if (!piece.empty() && !line.empty()) line += ' ';
-    line += piece;
-  }
-  return line.empty() ? text : text + line + "\n";
-}
-
-// Every page must be sound, whatever is on it.
-std::string SoundPage(const Model& model, const Reader& reader) {
-  std::string page = Render(model, reader);
-  const Markup markup = ReadMarkup(page);
-  EXPECT_TRUE(markup.problems.empty()) << ::testing::PrintToString(markup.problems);
-  for (const char* name : {"html", "head", "body", "header", "main", "footer", "h1"}) {
-    EXPECT_EQ(markup.Count(name), 1U) << name;
-  }
-  int level = 1;
-  for (const testing::Element& element : markup.elements) {
-    if (element.name == "table") {
-      EXPECT_TRUE(element.attributes.contains("id"));
-    }
-    if (element.name == "th") {
-      EXPECT_TRUE(element.attributes.contains("scope"));
-    }
-    if (element.name.size() != 2 || element.name[0] != 'h' || element.name[1] < '1' ||
-        element.name[1] > '6') {
-      continue;
-    }
-    EXPECT_LE(element.name[1] - '0', level + 1) << "a heading was left out";
-    level = element.name[1] - '0';
-  }
-  EXPECT_EQ(markup.Count("table"), markup.Count("caption"));
-  return page;
-}
-
-Cluster DegradedCluster(const std::string& name = "prod") {
-  etcd::ClusterView view = MakeView(3, "3.6.1");
-  FailStatus(view.endpoints[2]);
-  Cluster cluster = ClusterOf(view, name);
-  BackupsOf backups(12);
-  backups.listing.backups[1].quarantined = "other data on m2";
-  backups.listing.backups[2].verification_level = 2;
-  backups.listing.backups[3].verification_level = 1;
-  backups.listing.backups[4].holds = {{.by = "manual", .since = kNow, .reason = "before upgrade"}};
-  backups.destinations = {{.name = "s3",
-                           .state = {.last_attempt = kNow, .failures = 3, .error = "403 Forbidden"},
-                           .copies = backup::Summarize({.backups = {backups.listing.backups[2]}}),
-                           .pending = 2}};
-  backups.jobs = {{.id = backup::IdOfBackup(48),
-                   .state = backup::JobState::kSucceeded,
-                   .order = {.action = config::RuleAction::kFreeSpace},
-                   .created = kNow - Seconds(900),
-                   .backup_ids = {backup::IdOfBackup(2)},
-                   .freed_bytes = 1'200'000'000},
-                  {.id = backup::IdOfBackup(49),
-                   .state = backup::JobState::kRunning,
-                   .order = {.action = config::RuleAction::kFreeSpace},
-                   .created = kNow - Seconds(800),
-                   .backup_ids = {backup::IdOfBackup(2)},
-                   .notes = {"defragment m2"}},
-                  {.id = backup::IdOfBackup(50),
-                   .state = backup::JobState::kFailed,
-                   .created = kNow - Seconds(700),
-                   .finished = kNow - Seconds(690),
-                   .stage = "stream",
-                   .error = "no member could be reached"},
-                  {.id = backup::IdOfBackup(51),
-                   .state = backup::JobState::kRunning,
-                   .trigger = {.kind = backup::TriggerKind::kWebhook, .alertname = "EtcdDown"},
-                   .created = kNow - Seconds(10),
-                   .started = kNow - Seconds(8)}};
-  backups.drills = std::vector<drill::DrillReceipt>{{.id = backup::IdOfBackup(70),
-                                                     .backup_id = backup::IdOfBackup(2),
-                                                     .finished = kNow - Seconds(4000),
-                                                     .succeeded = true,
-                                                     .etcd_version = "3.6.1",
-                                                     .restore_duration = Milliseconds(2140)}};
-  backups.AddTo(cluster);
-  return cluster;
-}
 
 TEST(Page, WithoutClustersThereIsAPage) {
   const std::string page = SoundPage(ModelOf({}), Visitor());
@@ -128,8 +38,7 @@ TEST(Page, AHealthyClusterIsAllRight) {
   const std::string page = SoundPage(ModelOf({HealthyCluster()}), Visitor());
   warden::testing::ExpectGoldenText("page_healthy", TextOf(page, "html"));
   EXPECT_TRUE(Has(page, "<b>m1</b> <span class=\"role\">leader</span>"));
-  EXPECT_TRUE(Has(page, "attested (2 of 3)"));  // from the manifest
-  EXPECT_FALSE(Has(page, "class=\"findings\""));
+  EXPECT_FALSE(Has(page, "class=\"findings"));
   EXPECT_TRUE(Has(page, "<time datetime=\"2026-11-23T10:15:04.000Z\""));
 }
 
@@ -165,7 +74,6 @@ TEST(Page, SaysWhatIsWrongAndWhatToDo) {
       SoundPage(ModelOf({DegradedCluster(), HealthyCluster("other")}), Visitor());
   warden::testing::ExpectGoldenText("page_degraded", TextOf(page, "main"));
   EXPECT_TRUE(Has(page, "href=\"docs/EtcdMemberUnreachable?cluster=prod\""));
-  EXPECT_TRUE(Has(page, "<span class=\"mark bad\">quarantined</span>"));
   EXPECT_LT(page.find("id=\"cluster-prod\""), page.find("id=\"cluster-other\""));
 }
 
@@ -175,8 +83,6 @@ TEST(Page, ShowsEachFindingOnceThenMembersThenBackups) {
     EXPECT_LT(page.find(cause), page.find("id=\"members-prod\"")) << cause;
     EXPECT_EQ(page.find(cause), page.rfind(cause)) << cause;
   }
-  EXPECT_LT(page.find("id=\"members-prod\""), page.find("id=\"backups-prod\""));
-  EXPECT_LT(page.find("id=\"backups-prod\""), page.find("id=\"part-details-prod\""));
 }
 
 TEST(Page, TheTimelineShowsEveryKindOfBackup) {
@@ -184,7 +90,7 @@ TEST(Page, TheTimelineShowsEveryKindOfBackup) {
   for (const char* symbol : {"3", "2", "0", "bad", "pin", "copy", "next"}) {
     EXPECT_TRUE(Has(page, "<use href=\"#mark-" + std::string(symbol) + "\"")) << symbol;
   }
-  const std::size_t label = page.find("aria-label=", page.find("role=\"img\""));
+  const std::size_t label = page.find("aria-label=", page.find("class=\"timeline\""));
   EXPECT_TRUE(warden::testing::HasParts(page.substr(label, page.find('>', label) - label),
                                         {"prod", "12 ", "11 h"}));
 }
@@ -236,20 +142,22 @@ TEST(Page, NamesFromElsewhereStayText) {
   for (const char* wanted : {"prod", "", kHostile}) {
     reader.cluster = wanted;
     if (std::string_view(wanted).empty()) reader.state = "";
-    const std::string page = SoundPage(model, reader);
-    EXPECT_FALSE(Has(page, "<script>"));
-    EXPECT_FALSE(Has(page, "<img"));
-    EXPECT_TRUE(Has(page, "&lt;script&gt;")) << page;
+    for (const ViewInfo& each : kViews) {
+      const std::string page = SoundPage(model, Viewing(each.view, reader));
+      EXPECT_FALSE(Has(page, "<script>"));
+      EXPECT_FALSE(Has(page, "<img"));
+      EXPECT_TRUE(Has(page, "&lt;script&gt;")) << page;
+    }
   }
   EXPECT_FALSE(Has(RenderMessage(kHostile, kHostile, "../"), "<script>"));
 }
 
 TEST(Page, OnlyWhoMayActHasForms) {
   Model model = ModelOf({DegradedCluster()});
-  const std::string visitor = SoundPage(model, Visitor());
+  const std::string visitor = SoundPage(model, Viewing(View::kBackups));
   EXPECT_FALSE(Has(visitor, "method=\"post\"")) << visitor;
   EXPECT_TRUE(Has(visitor, "--web.config.file"));
-  const std::string page = SoundPage(model, Operator());
+  const std::string page = SoundPage(model, Viewing(View::kBackups, Operator()));
   EXPECT_FALSE(Has(page, "--web.config.file"));
   EXPECT_TRUE(Has(page, "<form method=\"post\" action=\"actions/take\">"));
   EXPECT_TRUE(Has(page, "name=\"token\" value=\"t4ke\""));
@@ -351,9 +259,9 @@ TEST(Page, TheListIsFilteredWithoutScriptsToo) {
 
 TEST(Page, TellsWhatBecameOfAlerts) {
   Model model = ModelOf({HealthyCluster()});
-  EXPECT_FALSE(Has(SoundPage(model, Visitor()), "id=\"heading-alerts\""));
+  EXPECT_FALSE(Has(SoundPage(model, Viewing(View::kJobs)), "id=\"heading-alerts\""));
   model.has_webhook = true;
-  EXPECT_TRUE(Has(SoundPage(model, Visitor()), "id=\"heading-alerts\""));
+  EXPECT_TRUE(Has(SoundPage(model, Viewing(View::kJobs)), "id=\"heading-alerts\""));
   model.alerts = {{.at = kNow - Seconds(30),
                    .alertname = "EtcdNoLeader",
                    .cluster = "prod",
@@ -364,7 +272,7 @@ TEST(Page, TellsWhatBecameOfAlerts) {
                    .alertname = "EtcdDown",
                    .decision = "no_match",
                    .reason = "it names no cluster"}};
-  const std::string page = SoundPage(model, Visitor());
+  const std::string page = SoundPage(model, Viewing(View::kJobs));
   EXPECT_TRUE(Has(page, "<a href=\"api/v1/jobs/" + backup::IdOfBackup(9) + "\">"));
   EXPECT_TRUE(Has(page, "EtcdDown (resolved)"));
   EXPECT_TRUE(Has(page, "it names no cluster"));
