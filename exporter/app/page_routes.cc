@@ -1,12 +1,12 @@
 #include "exporter/app/page_routes.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
 #include <utility>
 
 #include "exporter/app/actions.h"
 #include "exporter/base/json.h"
+#include "exporter/base/number.h"
 #include "exporter/base/text.h"
 #include "exporter/page/assets.h"
 #include "exporter/page/json.h"
@@ -69,9 +69,7 @@ page::Reader MakeReader(const Runtime& runtime, const http::Request& request,
                       .message = MessageAbout(runtime, request),
                       .now = runtime.env().clock.Now(),
                       .backup = QueryText(request, "backup")};
-  // Anything but a number leaves the first page selected.
-  const std::string number = QueryText(request, "page");
-  std::from_chars(number.data(), number.data() + number.size(), reader.page_number);
+  reader.page_number = ParseNumber<std::size_t>(QueryText(request, "page")).value_or(1);
   // Any authority that the machine trusts can have issued the certificate of a user who may not
   // act.
   reader.may_see_keys = !request.user.empty() && request.user_may_act;
