@@ -289,6 +289,9 @@ class States(PageTest):
         self.assertEqual(["recover", "--from", newest, "--cluster", "prod"], restore)
         config = f"--config.file={warden.config}"
         self.assertIn(newest, warden.command.output(*drill, config, "--dry-run"))
+        # The rows are alike, and axe-core is slow. An update would bring them back.
+        page.click("#pause")
+        page.evaluate(f"{rows}.slice(8).forEach(e => e.parentElement.remove())")
         self.check_looks(page, "backups")
 
     def serve_healthy(self) -> WardenThatEndsWell:
