@@ -9,6 +9,7 @@
 #include "exporter/base/text.h"
 #include "exporter/manual/markdown.h"
 #include "exporter/manual/search_hints.h"
+#include "exporter/manual/terms.h"
 #include "exporter/manual/topics.h"
 
 namespace warden::manual {
@@ -47,8 +48,8 @@ std::string_view Synonym(std::string_view stem) {
   return found == synonyms.end() ? stem : found->second;
 }
 
-// Returns the stems with a blank on both sides of each, so that find() matches whole words and
-// phrases regardless of case and punctuation.
+}  // namespace
+
 std::string ToTerms(std::string_view text) {
   constexpr std::string_view kStopWords =
       " a an and are can do does for how i in is it my of on or should the to what why with be get "
@@ -71,6 +72,8 @@ std::string ToTerms(std::string_view text) {
   }
   return terms;
 }
+
+namespace {
 
 double CountMatches(std::string_view terms, std::string_view wanted) {
   double count = 0;
