@@ -140,7 +140,9 @@ class Agent {
   Files::Path JournalFile() const { return places_.state / "journal.json"; }
   Files::Path AwaitedFile() const { return places_.state / "awaited.json"; }
   Files::Path Work() const { return places_.state / "work"; }
-  EmptyNodeSteps EmptyNode() const { return {etcd_, env_, places_.state / "new-node", timeout_}; }
+  EmptyNodeSteps EmptyNode() const {
+    return {etcd_, env_, places_.state / "new-node", journal_.id, timeout_};
+  }
   SalvageSteps Salvage() const {
     return {etcd_, env_, places_.scratch, timeout_, places_.snapshots};
   }

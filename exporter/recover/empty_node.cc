@@ -44,6 +44,15 @@ Result<std::string> GetFromApiServer(const std::string& path, const std::stop_to
                              kKubectlTimeout, stop);
 }
 
+// Returns nullopt on a node that never was empty.
+Result<std::optional<std::string>> ReadMarker(Files& files, const Files::Path& marker) {
+  constexpr std::size_t kIdBytesMax = 1024;
+  WARDEN_ASSIGN_OR_RETURN(const bool exists, Exists(files, marker));
+  if (!exists) return std::optional<std::string>();
+  WARDEN_ASSIGN_OR_RETURN(std::string id, files.ReadAll(marker, kIdBytesMax));
+  return std::optional(std::move(id));
+}
+
 // The response has the Secret's values, so it must not get into a message.
 Result<bool> ReadOneSecret(const std::stop_token& stop) {
   WARDEN_ASSIGN_OR_RETURN(const std::string response,
@@ -116,8 +125,8 @@ Status EmptyNodeSteps::RestoreFiles(remote::Link& link) const {
 }
 
 Status EmptyNodeSteps::Finish() const {
-  WARDEN_ASSIGN_OR_RETURN(const bool is_unfinished, Exists(env.files, marker));
-  if (!is_unfinished) return {};
+  WARDEN_ASSIGN_OR_RETURN(const auto finished_by, ReadMarker(env.files, marker));
+  if (!finished_by || !finished_by->empty()) return {};
   WARDEN_RETURN_IF_ERROR(ControlKubelet("enable"));
 
   env.progress.Note("waiting for the API server to become ready");
@@ -140,12 +149,15 @@ Status EmptyNodeSteps::Finish() const {
   WARDEN_RETURN_IF_ERROR(machine::WaitFor({env, *probes, timeout}, describe_failure, remedy));
   env.progress.Note(has_secret ? "the API server is ready, and can read a Secret"
                                : "the API server is ready; the cluster has no Secret to read");
-  return env.files.Remove(marker);
+  return WriteAtomically(env.files, marker, restore_id);
 }
 
 Status EmptyNodeSteps::KeepKubeletStopped() const {
-  WARDEN_ASSIGN_OR_RETURN(const bool is_unfinished, Exists(env.files, marker));
-  return is_unfinished ? TurnKubeletOff() : Status();
+  WARDEN_ASSIGN_OR_RETURN(const auto finished_by, ReadMarker(env.files, marker));
+  if (!finished_by || (!finished_by->empty() && *finished_by != restore_id)) return {};
+  WARDEN_RETURN_IF_ERROR(WriteAtomically(env.files, marker, ""));
+  env.progress.Note("the kubelet stays stopped, because this node had no data before the restore");
+  return TurnKubeletOff();
 }
 
 }  // namespace warden::recover

@@ -29,8 +29,10 @@ Status SendSavedFiles(remote::Link& link, std::string_view archive);
 struct EmptyNodeSteps {
   const machine::InstalledEtcd& etcd;
   Env env;
-  // Exists from RestoreFiles until Finish succeeds, so that a later run also finishes the node.
+  // Is empty from RestoreFiles until Finish succeeds, so that a later run also finishes the node.
+  // It then has the ID of that restore, whose undo has no data to go back to.
   Files::Path marker;
+  std::string restore_id;  // of the current restore
   Milliseconds timeout{};
 
   // Checks that the control plane could start here with these files. Changes nothing.

@@ -203,6 +203,13 @@ class LostControlPlane(unittest.TestCase):
         self.recover("--yes", f"--from={earlier}")
         self.assert_recovered()
 
+        # There is no data to go back to, and the workers would trust an empty cluster.
+        host.must("etcd-warden", "recover", "--undo", "--yes")
+        self.assertTrue(is_kubelet_off(host))
+        self.assertEqual([], list(host.path("/var/lib").glob("etcd/*")))
+        self.recover("--yes", f"--from={earlier}")
+        self.assert_recovered()
+
     def test_a_deleted_pki_and_a_new_address_lead_to_their_procedures(self) -> None:
         self.install(1)
         self.back_up()
