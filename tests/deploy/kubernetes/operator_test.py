@@ -49,7 +49,11 @@ VALUES = {
     "alertmanagerConfig": {"enabled": True},
     "config": {
         "clusters": [
-            {"name": "prod", "endpoints": [ETCD], "backup": {"directory": "/var/lib/etcd-warden/prod"}}
+            {
+                "name": "prod",
+                "endpoints": [ETCD],
+                "backup": {"directory": "/var/lib/etcd-warden/prod"},
+            }
         ]
     },
 }
@@ -99,7 +103,10 @@ class Operator(unittest.TestCase):
         return wait_until(probe, PATIENCE, what, self.processes, interval=2)
 
     def client(self, binary: str, *arguments: str | Path, text: str = "") -> str:
-        variables = environment() | {"KUBECONFIG": str(self.kubeconfig), "HOME": str(self.directory)}
+        variables = environment() | {
+            "KUBECONFIG": str(self.kubeconfig),
+            "HOME": str(self.directory),
+        }
         done = subprocess.run(
             [SERVERS / binary, *arguments], input=text, env=variables, capture_output=True,
             text=True, check=False,
@@ -162,7 +169,9 @@ class Operator(unittest.TestCase):
 
     def start_operator(self) -> None:
         self.client("kubectl", "create", "--validate=false", "-f", OPERATOR / "crds")
-        self.client("kubectl", "wait", "--for=condition=Established", "crd", "--all", "--timeout=5m")
+        self.client(
+            "kubectl", "wait", "--for=condition=Established", "crd", "--all", "--timeout=5m"
+        )
         for kind, spec in STACK.items():
             self.create("monitoring.coreos.com/v1", kind, {"name": "stack"}, spec=spec)
         self.start("operator", OPERATOR / "operator", KUBECONFIG=str(self.kubeconfig))
