@@ -140,10 +140,13 @@ struct CommandGroup {
   const char* see_also;
 };
 constexpr std::array<CommandGroup, 9> kGroups = {{
-    {"backup", "Take, list and verify backups", "To restore a backup, use `etcd-warden recover`."},
+    {"backup", "Take, list and verify backups",
+     "To restore a backup, use `etcd-warden recover`.\n"
+     "To list the keys in one, use `etcd-warden snapshot keys BACKUP-ID`."},
     {"files", "Back up and restore the control plane's files",
      "To enable these backups, see `etcd-warden help control-plane-files`."},
     {"keys", "Browse key history and restore deleted keys",
+     "To list the keys in a backup, use `etcd-warden snapshot keys BACKUP-ID`.\n"
      "To roll back the whole cluster, use `etcd-warden recover --at-time TIME`."},
     {"maintenance", "Reboot or upgrade a member without alerts",
      "For rolling reboots and upgrades, see `etcd-warden help planned-maintenance`."},
@@ -166,7 +169,7 @@ struct OtherCommand {
 };
 constexpr const char* kUseEtcdctl = "use etcdctl; etcd-warden is not a general-purpose etcd client";
 constexpr const char* kUseEtcdctlForUsers = "use etcdctl to manage users and roles";
-constexpr std::array<OtherCommand, 19> kOtherCommands = {{
+constexpr std::array<OtherCommand, 22> kOtherCommands = {{
     {"get", "use etcdctl for current values, and `etcd-warden keys show KEY` for earlier ones"},
     {"put", "use etcdctl; `etcd-warden keys restore` only writes values from backups"},
     {"del", kUseEtcdctl},
@@ -186,6 +189,9 @@ constexpr std::array<OtherCommand, 19> kOtherCommands = {{
     {"hashkv", "use `etcd-warden endpoint hashkv`, or `etcd-warden snapshot status` for a file"},
     {"make-mirror", "use etcdctl; `etcd-warden keys restore --into-another-cluster` copies once"},
     {"downgrade", "use etcdctl, and run `etcd-warden backup take` first"},
+    {"alerts", "`etcd-warden status` shows the current problems; Prometheus raises their alerts"},
+    {"events", "the status page lists recent events, by default at http://localhost:12379"},
+    {"jobs", "the status page lists the jobs, by default at http://localhost:12379/jobs"},
     {"logs", "the service logs to the journal: `journalctl -u etcd-warden`"},
     {"migrate", "use etcdutl, and run `etcd-warden backup take` first"},
 }};
@@ -209,6 +215,7 @@ Operate
 Recover
   recover      Repair or restore the cluster (start here)
   keys         Browse key history and restore deleted keys
+  snapshot     List, read and compare the keys in backups
 
 Examples and options:  etcd-warden COMMAND --help
 All commands:          etcd-warden help --all
@@ -313,9 +320,12 @@ void Program::Parse(std::vector<std::string> words) {
 }
 
 Status Program::Complaint(const std::string& words) const {
-  const CLI::App* chosen = &FindChosenCommand(root_);
-  const bool is_group = IsGroup(*chosen);
   const std::vector<std::string> unknown = root_.remaining(true);
+  // In `offsite status`, the parser skips the unknown command and takes its verb for one.
+  const std::vector<std::string> skipped = root_.remaining(false);
+  const bool is_unknown_command = !skipped.empty() && !skipped.front().starts_with('-');
+  const CLI::App* chosen = is_unknown_command ? &root_ : &FindChosenCommand(root_);
+  const bool is_group = IsGroup(*chosen);
   if (is_group && !unknown.empty()) {
     const std::string typed = (chosen == &root_ ? "" : chosen->get_name() + " ") + unknown.front();
     const auto* const other = std::ranges::find(kOtherCommands, typed, &OtherCommand::name);
@@ -340,6 +350,11 @@ Status Program::Complaint(const std::string& words) const {
   if (!examples.empty() && complaint.ends_with(" is required")) {
     return {Code::kInvalidArgument, complaint,
             fmt::format("for example, `{}`", Trim(Split(examples, '\n').front()))};
+  }
+  if (chosen->get_name() == "list" && chosen->get_parent()->get_name() == "backup" &&
+      !unknown.empty() && !unknown.front().starts_with('-')) {
+    return {Code::kInvalidArgument, complaint,
+            "to list the keys in a backup, use `etcd-warden snapshot keys BACKUP-ID`"};
   }
   if (chosen == &root_)
     return {Code::kInvalidArgument, complaint, "`etcd-warden help --all` lists all commands"};

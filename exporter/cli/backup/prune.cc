@@ -38,7 +38,10 @@ void PrintDecisions(Console& console, const BackupPruneFlags& flags,
   if (console.is_screen()) {
     console.out << "Retention " << (flags.dry_run ? "would delete " : "deletes ")
                 << std::ranges::count(decisions, false, &backup::RetentionDecision::keep) << " of "
-                << Count(decisions.size(), "backup") << (rows.empty() ? ".\n" : ".\n\n");
+                << Count(decisions.size(), "backup") << ".\n";
+    if (flags.explain)
+      console.out << "The rules count each class on its own, such as scheduled and manual.\n";
+    if (!rows.empty()) console.out << "\n";
   }
   Print(console, flags.format.format(), {"ID", "DECISION", "REASON"}, rows, json);
 }

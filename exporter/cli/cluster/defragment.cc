@@ -82,7 +82,10 @@ int PrintPlan(Console& console, const DefragmentFlags& flags, const upkeep::Recl
   if (console.is_screen()) {
     console.out << "Would defragment "
                 << std::ranges::count(plan.actions, Kind::kDefragment, &upkeep::MemberAction::kind)
-                << " of " << Count(plan.actions.size(), "member") << ".\n\n";
+                << " of " << Count(plan.actions.size(), "member") << ".\n";
+    if (flags.free_percent == 0)
+      console.out << "Plain `defragment` skips the members that would gain little.\n";
+    console.out << "\n";
   }
   Print(console, flags.format.format(), kDefragmentHeader, rows, json);
   ConsoleProgress progress(console, console.err);

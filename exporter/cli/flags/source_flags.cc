@@ -111,6 +111,14 @@ Result<history::State> ReadFlags::OpenState(const std::string& name, CommandEnv&
   if (!point.ok()) return point.error().WithCode(Code::kFailedPrecondition);
   WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision,
                           point->FindRevision(command.env(), BackupDirectory(command.console())));
+  // In the `backup` commands, "latest" is a backup, so the difference is easy to miss.
+  const recovery_point::Location& location = point->location;
+  const bool adds_archive = location.is_latest && !has_target() && location.assembled != nullptr;
+  if (adds_archive && command.console().is_screen()) {
+    Note(command.console(),
+         "\"latest\" includes the archived changes since the newest backup; to read only a backup, "
+         "pass its ID");
+  }
   return history::State{.point = *std::move(point), .revision = revision};
 }
 

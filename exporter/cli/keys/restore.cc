@@ -117,8 +117,9 @@ Status PlanAndExecute(Console& console, Format format, const keys::RestoreSource
 Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock& clock,
                    const ConnectionFlags::Target& target) {
   if (flags.from.empty() && !flags.before.given() && !flags.moment.target().given()) {
-    return {Code::kInvalidArgument, "no source is specified",
-            "pass --incident ID, --before-deletion, --at-time, --at-revision or --from"};
+    return {Code::kInvalidArgument, "it is not specified which version of the keys to restore",
+            "add --before-deletion for deleted keys, or else --at-time, --at-revision, --from or "
+            "--incident. That prints a preview, and --apply writes the keys"};
   }
   WARDEN_ASSIGN_OR_RETURN(const kubernetes::Selector selector, ReadSelection(flags));
   WARDEN_ASSIGN_OR_RETURN(keys::RestoreOptions options,
