@@ -9,8 +9,10 @@ others. Needs root, and control groups of version 1, beside those of version 2 o
 import json
 import re
 import secrets
-from collections.abc import Sequence
+import shutil
+from collections.abc import Callable, Sequence
 from contextlib import ExitStack
+from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 from typing import Self
@@ -33,8 +35,16 @@ TUNABLES = [
                  "kernel/keys/root_maxkeys", "kernel/keys/root_maxbytes")
 ]  # fmt: skip
 # What a machine has for itself. The rest, programs above all, is that of the machine around.
-OWN = ("/etc/cni/net.d", "/etc/etcd-warden", "/etc/kubernetes", "/opt/etcd-warden", "/run",
-       "/var/lib", "/var/log")  # fmt: skip
+OWN = ("/opt/etcd-warden", "/run", "/usr/lib/systemd/system", "/var/lib", "/var/log")
+# A recovery can write anywhere in /etc, so each node has an overlay, without this host's services.
+OWN_ETC = """\
+mkdir {files}/etc {files}/overlay
+mount -t overlay -o 'lowerdir=/etc,upperdir={files}/etc,workdir={files}/overlay' own /etc
+rm -rf /etc/cni /etc/etcd-warden /etc/haproxy /etc/keepalived /etc/kubernetes \
+  /etc/systemd/system/kubelet.* /etc/systemd/system/etcd*
+mkdir -p /etc/kubernetes/manifests
+"""
+SYSTEMCTL = Path(__file__).with_name("stand_ins") / "systemctl"
 
 CONTAINERD = """\
 version = 3
@@ -65,8 +75,9 @@ patches: {{directory: {patches}}}
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 kubernetesVersion: {version}
-controlPlaneEndpoint: {address}:6443
+controlPlaneEndpoint: {endpoint}
 etcd: {{local: {{imageTag: {etcd}}}}}
+{settings}
 ---
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
@@ -81,30 +92,49 @@ FLAGS_OF_3_5 = {
     "--feature-gates=InitialCorruptCheck=true": "--experimental-initial-corrupt-check=true",
     "--watch-progress-notify-interval=5s": "--experimental-watch-progress-notify-interval=5s",
 }
-# kubeadm leaves starting and restarting it to systemd, which is not here.
+# The stand-in for systemctl restarts nothing, so this loop does.
 KUBELET = """\
 while sleep 1; do
   [ -f /var/lib/kubelet/kubeadm-flags.env ] || continue
   . /var/lib/kubelet/kubeadm-flags.env
   kubelet --config=/var/lib/kubelet/config.yaml --kubeconfig=/etc/kubernetes/kubelet.conf \
     --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf --cgroup-root=/{name} \
-    --node-ip={address} $KUBELET_KUBEADM_ARGS
+    --node-ip={address} $KUBELET_KUBEADM_ARGS $KUBELET_EXTRA_ARGS
 done
 """
+KUBELET_UNIT = """\
+[Service]
+Environment="PATH={path}"
+EnvironmentFile=-/etc/default/kubelet
+ExecStart=/bin/sh "{script}"
+"""
+CTR = ("ctr", "--namespace=k8s.io")
 
 
-def boot(site: str, number: int, state: Path, path: str, pause: str) -> Machine:
+@dataclass(frozen=True)
+class Customization:
+    """What an administrator sets up before `kubeadm init`."""
+
+    endpoint: str = ""  # of a load balancer
+    settings: str = ""  # more lines of the ClusterConfiguration
+    prepare: Callable[[Machine], None] | None = None  # runs for each control plane node
+
+
+def boot(site: str, number: int, state: Path, path: str, pause: str, address: str = "") -> Machine:
     """A node with a running containerd. Its `logs` also has the directories of OWN."""
-    name, address = _name_and_address(site, number)
+    name, usual_address = _name_and_address(site, number)
+    address = address or usual_address
     files = state / name
     for place in OWN:
         (files / place[1:]).mkdir(parents=True)
     is_version_1 = re.search(r" v?1\.", run("env", f"PATH={path}", "containerd", "--version"))
     settings = CONTAINERD_1 if is_version_1 else CONTAINERD
     (files / "containerd.toml").write_text(settings.format(pause=pause))
-    (files / "etc/cni/net.d/none.conflist").write_text(json.dumps(CNI))
-    (files / PATCHES[1:]).mkdir()
-    places = "".join(f"mkdir -p {each}; mount --bind {files}{each} {each}\n" for each in OWN)
+    (files / "bin").mkdir()
+    shutil.copy(SYSTEMCTL, files / "bin")
+    path = f"{files}/bin:{path}"
+    places = OWN_ETC.format(files=files)
+    places += "".join(f"mkdir -p {each}; mount --bind {files}{each} {each}\n" for each in OWN)
     for tunable in TUNABLES:
         (files / tunable.name).write_text(tunable.read_text())
         places += f"mount --bind {files / tunable.name} {tunable}\n"
@@ -128,6 +158,7 @@ exec env --ignore-signal=CHLD sleep infinity"""
         pid = wait_until(lambda: child_of(holder.pid, "sleep"), 20, f"{name} is up", [holder])
         machine = Machine(name, address, pid, files, ENVIRONMENT | {"PATH": path})
         cleanup.callback(remove_link, connect(machine, site))
+        machine.write("/etc/cni/net.d/none.conflist", json.dumps(CNI))
         machine.spawn(files / "containerd.log", "containerd", f"--config={files}/containerd.toml")
         wait_until(lambda: machine.must("ctr", "version"), 30, "containerd answers")
         machine.cleanup.push(cleanup.pop_all())
@@ -164,9 +195,22 @@ def name_flags_as_etcd_3_5(machine: Machine, has_joined: bool) -> None:
     machine.write(f"{PATCHES}/etcd+json.json", json.dumps(patch))
 
 
-def start_kubelet(machine: Machine) -> None:
-    script = KUBELET.format(name=machine.name, address=machine.address)
-    machine.spawn(machine.logs / "kubelet.log", "sh", "-c", script)
+def install_kubelet(machine: Machine) -> None:
+    """Like the package, this starts the service, which waits for its configuration."""
+    script = machine.logs / "kubelet.sh"
+    script.write_text(KUBELET.format(name=machine.name, address=machine.address))
+    unit = KUBELET_UNIT.format(path=machine.environment["PATH"], script=script)
+    machine.write("/usr/lib/systemd/system/kubelet.service", unit)
+    machine.write("/etc/default/kubelet", "KUBELET_EXTRA_ARGS=\n")
+    (machine.logs / "kubelet.log").symlink_to(f"run/lab/logs/{machine.name}.log")
+    machine.must("systemctl", "enable", "--now", "kubelet")
+
+
+def find_running(machine: Machine, container: str) -> set[str]:
+    """Returns the IDs of the running containers with this name."""
+    label = f'labels."io.kubernetes.container.name"=={container}'
+    containers = machine.must(*CTR, "containers", "list", "--quiet", label).split()
+    return set(containers) & set(machine.must(*CTR, "tasks", "list", "--quiet").split())
 
 
 def remove_link(name: str) -> None:
@@ -184,7 +228,7 @@ class Cluster:
 
     def __init__(
         self, size: int, state: Path, programs: Path, images: Sequence[Path], path: str, etcd: str,
-        *, workers: int = 0, site: str = "cp",
+        *, workers: int = 0, site: str = "cp", customization: Customization | None = None,
     ) -> None:  # fmt: skip
         self.machines: list[Machine] = []
         self._size = size
@@ -195,6 +239,8 @@ class Cluster:
         self._programs = programs
         self._images = images
         self._etcd = etcd or etcd_of(programs)
+        self._customization = customization or Customization()
+        [self.pause] = [name for name in image_names(programs) if "/pause:" in name]
         self._cleanup = ExitStack()
 
     def __enter__(self) -> Self:
@@ -217,26 +263,24 @@ class Cluster:
         self._cleanup.callback(remove_link, bridge)
         run("ip", "link", "set", bridge, "up")
         version = run(self._programs / "kubeadm", "version", "-o", "short").strip()
-        [pause] = [name for name in image_names(self._programs) if "/pause:" in name]
-        nodes = [_name_and_address(self._site, number) for number in self._numbers]
-        hosts = "127.0.0.1 localhost\n" + "".join(f"{address} {name}\n" for name, address in nodes)
-        (self._state / "hosts").write_text(hosts)
+        (self._state / "hosts").touch()
         for number in self._numbers:
-            machine = boot(self._site, number, self._state, self._path, pause)
-            self._cleanup.callback(machine.close)
+            machine = self._create_node(number)
             self.machines.append(machine)
+            machine.must("mkdir", PATCHES)
             if self._etcd.startswith("3.5."):
                 name_flags_as_etcd_3_5(machine, has_joined=number > 1)
-            for image in self._images:
-                machine.must("ctr", "-n", "k8s.io", "images", "import", image, limit=300)
-            start_kubelet(machine)
+            if self._customization.prepare and number <= self._size:
+                self._customization.prepare(machine)
+        self._write_hosts()
         first, *others = self.machines[: self._size]
         config = first.logs / "kubeadm.yaml"
         key = secrets.token_hex(32)
         config.write_text(
             CLUSTER.format(
                 name=first.name, address=first.address, version=version, key=key,
-                etcd=image_tag(self._etcd), patches=PATCHES,
+                etcd=image_tag(self._etcd), patches=PATCHES, settings=self._customization.settings,
+                endpoint=self._customization.endpoint or f"{first.address}:6443",
             )
         )  # fmt: skip
         # Of systemd and of swap, among others; what matters shows itself.
@@ -251,6 +295,29 @@ class Cluster:
         for machine in self.machines[self._size :]:
             machine.must(*join, careless, limit=300)
         wait_until(self.is_ready, 120, "every node is ready")
+
+    def _create_node(self, number: int, address: str = "") -> Machine:
+        machine = boot(self._site, number, self._state, self._path, self.pause, address)
+        self._cleanup.callback(machine.close)
+        for image in self._images:
+            machine.must(*CTR, "images", "import", image, limit=300)
+        install_kubelet(machine)
+        return machine
+
+    def _write_hosts(self) -> None:
+        lines = [f"{each.address} {each.name}\n" for each in self.machines]
+        (self._state / "hosts").write_text("".join(["127.0.0.1 localhost\n", *lines]))
+
+    def replace_control_plane(self, addresses: Sequence[str] = ()) -> None:
+        """Destroys its nodes with their disks, and creates empty ones with the same names."""
+        lost = self.machines[: self._size]
+        for machine in lost:
+            machine.close()
+        for index, machine in enumerate(lost):
+            shutil.rmtree(machine.logs)
+            address = addresses[index] if addresses else machine.address
+            self.machines[index] = self._create_node(index + 1, address)
+        self._write_hosts()
 
     def is_alive(self, since: float) -> bool:
         """Whether every kubelet has renewed its lease after that moment."""

@@ -31,18 +31,18 @@ def _subnet(node: Machine) -> str:
     return f"10.244.{node.address.rpartition('.')[2]}.0/24"
 
 
+def add_network(node: Machine) -> None:
+    ipam = {"type": "host-local", "subnet": _subnet(node), "routes": [{"dst": "0.0.0.0/0"}]}
+    network = {"cniVersion": "1.0.0", "name": "pods", "plugins": [{"type": "ptp", "ipam": ipam}]}
+    # containerd takes the first file.
+    node.write("/etc/cni/net.d/10-pods.conflist", json.dumps(network))
+
+
 def admit_pods(nodes: Sequence[Machine], kubeconfig: Path) -> None:
     """The first node has the control plane. Only the nodes have a route to the pods."""
     dns = Path(__file__).with_name("stand_ins") / "cluster-dns"
     for node in nodes:
-        ipam = {"type": "host-local", "subnet": _subnet(node), "routes": [{"dst": "0.0.0.0/0"}]}
-        network = {
-            "cniVersion": "1.0.0",
-            "name": "pods",
-            "plugins": [{"type": "ptp", "ipam": ipam}],
-        }
-        # containerd takes the first file.
-        node.write("/etc/cni/net.d/10-pods.conflist", json.dumps(network))
+        add_network(node)
         for other in nodes:
             if other is not node:
                 node.must("ip", "route", "add", _subnet(other), "via", other.address)

@@ -40,13 +40,21 @@ def damage_log(machine: Machine) -> None:
 
 def add_operator(machine: Machine, keys: Path) -> None:
     """The operator has sudo and files for ssh. Mounts keep them from the machine around."""
-    for name in ("passwd", "group", "shadow", "sudoers"):
-        copy = machine.logs / name
-        copy.touch()
-        machine.must("mount", "--bind", copy, f"/etc/{name}")
     machine.must("mount", "-t", "tmpfs", "-o", "mode=755", "own", HOME.parent)
     write_accounts(machine)
     ssh.give_keys(machine, keys)
+
+
+def start_ssh(machines: list[Machine], directory: Path, path: str) -> None:
+    """The operator can log in from each node to the others, but root cannot."""
+    ssh.write_files(directory, path, OPERATOR)
+    with (directory / "sshd_config").open("a") as config:
+        config.write("PermitRootLogin no\n")
+    sshd = shutil.copy(SSHD, directory)
+    for machine in machines:
+        add_operator(machine, directory)
+        machine.must("mkdir", "/run/sshd")
+        machine.spawn(machine.logs / "sshd.log", sshd, "-De", "-f", directory / "sshd_config")
 
 
 class Disasters:
@@ -56,15 +64,7 @@ class Disasters:
         self.cluster, self.shared = cluster, shared
         self.config = f"--config.file={shared}/own/etcd-warden.yaml"
         self.written: set[str] = set()
-        ssh.write_files(shared / "ssh", path, OPERATOR)
-        with (shared / "ssh" / "sshd_config").open("a") as config:
-            config.write("PermitRootLogin no\n")
-        sshd = shutil.copy(SSHD, shared / "ssh")
-        for machine in cluster.machines:
-            add_operator(machine, shared / "ssh")
-            machine.must("mkdir", "/run/sshd")
-            log = machine.logs / "sshd.log"
-            machine.spawn(log, sshd, "-De", "-f", f"{shared}/ssh/sshd_config")
+        start_ssh(cluster.machines, shared / "ssh", path)
 
     def kubectl(self, machine: Machine, *words: str) -> str:
         return machine.must("kubectl", f"--server=https://{machine.address}:6443", *words)

@@ -2,7 +2,6 @@
 
 import json
 import re
-import secrets
 import shutil
 import time
 from collections.abc import Iterator
@@ -10,6 +9,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import yaml
+from bucket import Bucket
 from harness.runbook_pages import blocks_in
 from harness.support import BINARY
 from images import libraries
@@ -38,6 +38,11 @@ def expect(condition: object, failure: str) -> None:
         raise LabError(failure)
 
 
+def add_backup_disk(node: Machine) -> None:
+    """Backups leave 15% of the disk free, which this host may not have."""
+    node.shell("mount --mkdir -t tmpfs -o size=16G,mode=755 tmpfs /var/lib/etcd-warden")
+
+
 class Guide:
     """The first node doubles as the workstation, and hosts MinIO and Prometheus."""
 
@@ -45,24 +50,13 @@ class Guide:
         self.nodes = cluster.machines
         self.home = shared / "home"
         self.home.mkdir(exist_ok=True)
-        self.bucket = shared / "minio" / "bucket"
-        self.endpoint = f"http://{self.nodes[0].address}:9000"
-        self.password = secrets.token_hex(16)
-        self.credentials = f"AWS_ACCESS_KEY_ID=lab AWS_SECRET_ACCESS_KEY={self.password}"
+        bucket = Bucket(self.nodes[0], shared)
+        self.bucket, self.endpoint, self.credentials = bucket.path, bucket.url, bucket.credentials
         self.stack = Stack(cluster, shared)
 
-        # Backups leave 15% of the disk free, which this host may not have.
         for node in self.nodes:
-            node.shell("mount --mkdir -t tmpfs -o size=16G,mode=755 tmpfs /var/lib/etcd-warden")
+            add_backup_disk(node)
         (self.home / "deploy").symlink_to(ROOT / "deploy")
-        self.bucket.mkdir(parents=True)
-        self.nodes[0].spawn(
-            shared / "minio.log",
-            *("env", f"HOME={self.home}", "MINIO_BROWSER=off", "MINIO_UPDATE=off"),
-            *("MINIO_ROOT_USER=lab", f"MINIO_ROOT_PASSWORD={self.password}"),
-            *("minio", "server", f"--address={self.nodes[0].address}:9000", self.bucket.parent),
-        )
-        self.retry(f"curl -fsS {self.endpoint}/minio/health/cluster")
 
     def shell(self, script: str) -> str:
         variables = f"{self.credentials} AWS_ENDPOINT_URL={self.endpoint} AWS_REGION=us-east-1"

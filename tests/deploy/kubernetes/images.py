@@ -79,7 +79,7 @@ def write_kubeadm_images(state: Path, programs: Path, etcd: str = "") -> list[Pa
         name = usual
         kind, _, version = name.rpartition("/")[2].partition(":")
         if kind == "pause":
-            contents = {kind: pause}
+            contents = {"/pause": pause}
         elif kind == "etcd":
             release = ROOT / "build" / "etcd-versions" / (etcd or ".".join(version.split(".")[:2]))
             name = name.replace(version, image_tag(etcd)) if etcd else name
@@ -89,5 +89,6 @@ def write_kubeadm_images(state: Path, programs: Path, etcd: str = "") -> list[Pa
         else:
             continue  # an addon
         made.append(state / f"{kind}.tar")
-        write_image(made[-1], name, contents)
+        settings = {"Entrypoint": ["/pause"], "Cmd": []} if kind == "pause" else None
+        write_image(made[-1], name, contents, settings)
     return made

@@ -14,7 +14,9 @@ static void Bury(int signal) {
   }
 }
 
-int main(void) {
+int main(int argc, char** argv) {
+  (void)argv;
+  if (argc > 1) return 0;  // the health check of `kubeadm upgrade` runs `/pause -v`
   signal(SIGINT, End);
   signal(SIGTERM, End);
   signal(SIGCHLD, Bury);

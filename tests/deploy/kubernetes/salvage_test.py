@@ -14,7 +14,7 @@ sys.path[:0] = [str(ROOT / "tests" / "integration"), str(ROOT / "tests")]
 from harness.support import BINARY
 from images import write_kubeadm_images
 
-from lab.kubeadm import Cluster
+from lab.kubeadm import CTR, Cluster, find_running
 from lab.machine import Machine
 from lab.programs import etcd_programs
 from lab.state import StateDirectory
@@ -24,7 +24,6 @@ LIMIT = 600
 MEMBER = "/var/lib/etcd/member"
 SNAPSHOT = "/var/lib/cron.db"
 PKI = "/etc/kubernetes/pki/etcd"
-CTR = ("ctr", "--namespace=k8s.io")
 ETCDCTL = (
     etcd_programs("3.6")["etcdctl"],
     "--endpoints=https://127.0.0.1:2379",
@@ -46,12 +45,6 @@ def list_objects(node: Machine) -> str:
     return node.must("kubectl", "get", "configmaps,secrets", f"--output=custom-columns={columns}")
 
 
-def find_running_etcd(node: Machine) -> set[str]:
-    label = 'labels."io.kubernetes.container.name"==etcd'
-    containers = node.must(*CTR, "containers", "list", "--quiet", label).split()
-    return set(containers) & set(node.must(*CTR, "tasks", "list", "--quiet").split())
-
-
 def destroy_database(node: Machine) -> None:
     database = node.path(MEMBER) / "snap/db"
     size = database.stat().st_size
@@ -62,9 +55,9 @@ def destroy_database(node: Machine) -> None:
     min(node.path(MEMBER).glob("wal/*.wal")).unlink()
     logs = node.path("/var/log/pods")
     before = set(logs.glob("*/etcd/*.log"))
-    node.must(*CTR, "tasks", "kill", "--signal=KILL", *find_running_etcd(node))
+    node.must(*CTR, "tasks", "kill", "--signal=KILL", *find_running(node, "etcd"))
     wait_until(
-        lambda: set(logs.glob("*/etcd/*.log")) - before and not find_running_etcd(node),
+        lambda: set(logs.glob("*/etcd/*.log")) - before and not find_running(node, "etcd"),
         LIMIT,
         "etcd fails to restart",
         interval=1,
