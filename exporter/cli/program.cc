@@ -263,7 +263,7 @@ bool IsGroup(const CLI::App& app) {
 std::string SuggestForUnknown(const CLI::App& chosen, const std::vector<std::string>& unknown) {
   for (const std::string& word : unknown) {
     const bool is_flag = word.starts_with('-');
-    if (is_flag == IsGroup(chosen)) continue;
+    if (!is_flag && !IsGroup(chosen)) continue;
     std::string hint = is_flag ? SuggestForFlag(chosen, word.substr(0, word.find('=')))
                                : SuggestForCommand(chosen, word);
     if (!hint.empty()) return hint;

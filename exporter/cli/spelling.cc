@@ -12,8 +12,8 @@
 namespace warden::cli {
 namespace {
 
-// Old spellings, and those of restic, gh and kubectl. The help shows none of them. An alias applies
-// if the command has the flag, and no flag with the alias's name.
+// Old spellings, and habits from restic, gh and kubectl. The help shows none of them. An alias
+// applies if the command has the flag, and no flag with the alias's name.
 struct FlagAlias {
   std::string_view alias;
   const char* name;

@@ -60,7 +60,7 @@ KeyFiles ClassifyKeyFiles(const CLI::App& app) {
   const CLI::Option* option = app.get_option_no_throw(kKeyFileFlag);
   if (option == nullptr) return files;
   for (const std::string& file : option->results()) {
-    const auto bytes = ReadKeyBytes(file).IgnoreError("whoever needs the key reports the error");
+    const auto bytes = ReadKeyBytes(file).IgnoreError("the step that uses the key reports it");
     const KeyText keys = ParseKeyText(bytes.value_or(""));
     if (bytes && HasOnlyPrivateKey(*bytes, keys)) {
       files.identity = file;

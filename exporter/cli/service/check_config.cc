@@ -75,7 +75,7 @@ Run DeclareCheckConfig(CLI::App& app) {
       ->type_name("FILE");
   app.add_flag("--print", flags->prints,
                "Print the configuration without comments or secrets. For the defaults of omitted "
-               "keys, see `etcd-warden help configuration`");
+               "keys, see `help configuration`");
   flags->format.Declare(app, kTextFormats);
   return [flags](Console& console) { return RunCheckConfig(console, *flags); };
 }
