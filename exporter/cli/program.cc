@@ -153,7 +153,8 @@ constexpr std::array<CommandGroup, 9> kGroups = {{
     {"member", "Add, remove or replace members",
      "If the cluster has lost quorum, use `etcd-warden recover`."},
     {"restore", "Restore a cluster manually, one member at a time",
-     "In most cases, use `etcd-warden recover`, which runs these steps on all members."},
+     "In most cases, use `etcd-warden recover`, which runs these steps on all members.\n"
+     "To restore only some keys, use `etcd-warden keys restore`."},
     {"snapshot", "Save and inspect snapshot files",
      "For backups with retention and off-site copies, use `etcd-warden backup take`."},
     {"endpoint", "Query endpoints with etcdctl-compatible output",
@@ -169,7 +170,7 @@ struct OtherCommand {
 };
 constexpr const char* kUseEtcdctl = "use etcdctl; etcd-warden is not a general-purpose etcd client";
 constexpr const char* kUseEtcdctlForUsers = "use etcdctl to manage users and roles";
-constexpr std::array<OtherCommand, 22> kOtherCommands = {{
+constexpr std::array<OtherCommand, 23> kOtherCommands = {{
     {"get", "use etcdctl for current values, and `etcd-warden keys show KEY` for earlier ones"},
     {"put", "use etcdctl; `etcd-warden keys restore` only writes values from backups"},
     {"del", kUseEtcdctl},
@@ -190,7 +191,10 @@ constexpr std::array<OtherCommand, 22> kOtherCommands = {{
     {"make-mirror", "use etcdctl; `etcd-warden keys restore --into-another-cluster` copies once"},
     {"downgrade", "use etcdctl, and run `etcd-warden backup take` first"},
     {"alerts", "`etcd-warden status` shows the current problems; Prometheus raises their alerts"},
-    {"events", "the status page lists recent events, by default at http://localhost:12379"},
+    {"daemon", "`etcd-warden status` shows whether it is running, and `etcd-warden serve` runs it"},
+    {"events",
+     "use `etcd-warden keys history` for changes to the data, and `journalctl -u etcd-warden` for "
+     "backups, alerts and failures"},
     {"jobs", "the status page lists the jobs, by default at http://localhost:12379/jobs"},
     {"logs", "the service logs to the journal: `journalctl -u etcd-warden`"},
     {"migrate", "use etcdutl, and run `etcd-warden backup take` first"},
@@ -341,8 +345,8 @@ Status Program::Complaint(const std::string& words) const {
   }
   if (is_group && chosen->get_name() == "restore") {
     return {Code::kInvalidArgument, complaint,
-            "to restore a cluster, use `etcd-warden recover`; `etcd-warden restore --help` lists "
-            "the manual steps"};
+            "use `etcd-warden keys restore KEY --before-deletion` for deleted keys, and "
+            "`etcd-warden recover` for the whole cluster"};
   }
   // CLI11 carries only text. Its own errors have one line; FormatError adds a second for a remedy.
   if (complaint.find('\n') != std::string::npos) return {Code::kInvalidArgument, complaint};

@@ -39,7 +39,7 @@ constexpr auto kCommandSynonyms = std::to_array<Synonym>({
     {"backup get|backup cat", "keys show KEY --from BACKUP-ID"},
     {"backup export", "backup fetch"},
     {"backup schedule|backup policy|backup retention|schedule|retention", "check-config --print"},
-    {"run|start|daemon|server", "serve"},
+    {"run|start|server", "serve"},
     {"install|setup", "init"},
     {"validate", "check-config"},
     {"config|show-config|print-config", "check-config --print"},

@@ -51,9 +51,9 @@ Result<StateBefore> FindEvent(ChangeLog& log, recovery_point::Request request,
                                                   : FindIncident(log, search.incident, encryption));
   remarks = deleted.remarks;
   if (deleted.keys.size() < deleted.incident.keys && search.incident.empty()) {
-    remarks.push_back("only " + std::to_string(deleted.keys.size()) +
-                      " of its keys are selected; --incident " + deleted.incident.id +
-                      " without names selects all");
+    remarks.emplace_back(
+        "the keys that you did not name were deleted at about the same time, and "
+        "are left alone");
   }
   request.target = {.revision = deleted.incident.first_revision - 1};
   return StateBefore{std::move(request), std::move(deleted)};

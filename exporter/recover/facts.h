@@ -136,7 +136,7 @@ struct LiveView {
   Status failure;                   // why `members` is empty
   // The peer URLs of other members that accept a connection.
   std::vector<std::string> listening;
-  std::vector<std::string> silent;  // peer URLs that neither accept nor refuse it
+  std::vector<std::string> silent;           // peer URLs that neither accept nor refuse it
   std::vector<std::string> unresolved = {};  // peer URLs whose names do not resolve
   // Why etcd would not start on this host, with remedies.
   std::vector<Status> obstacles;

@@ -93,6 +93,30 @@ class Guard {
            mvcc::IsSameCluster(newest_.history, copy.history) != mvcc::Answer::kYes;
   }
 
+  bool IsLostLiveMember(std::size_t i, const DataCopy& like,
+                        const std::vector<mvcc::Answer>& answers) const {
+    const DataCopy& copy = copies_[i];
+    return answers[i] == mvcc::Answer::kNo && copy.works && copy.member && !copy.is_outvoted &&
+           mvcc::IsSameCluster(copy.history, like.history) == mvcc::Answer::kYes;
+  }
+
+  // A live cluster's members and archives are read at slightly different revisions, but lose the
+  // same writes. Returns the member whose line reports the loss of `copy`, or else `copy`.
+  const DataCopy& FindNewestLiveCopy(const DataCopy& copy,
+                                     const std::vector<mvcc::Answer>& answers) const {
+    const DataCopy* newest = nullptr;
+    for (std::size_t i = 0; i < copies_.size(); ++i) {
+      if (!IsLostLiveMember(i, copy, answers)) continue;
+      if (newest == nullptr || copies_[i].history.revision > newest->history.revision)
+        newest = &copies_[i];
+    }
+    if (newest == nullptr || IsGivenUp(copy)) return copy;
+    const bool is_covered =
+        copy.member ? copy.works
+                    : mvcc::Contains(newest->history, copy.history) == mvcc::Answer::kYes;
+    return is_covered ? *newest : copy;
+  }
+
   // Names all lost copies that have the same writes as this one, so that they share one line.
   std::string DescribeLostCopies(const DataCopy& copy,
                                  const std::vector<mvcc::Answer>& answers) const {
@@ -104,7 +128,8 @@ class Guard {
                             mvcc::Contains(other.history, copy.history) == mvcc::Answer::kYes &&
                             mvcc::Contains(copy.history, other.history) == mvcc::Answer::kYes &&
                             IsGivenUp(other) == IsGivenUp(copy);
-      if (is_equal || &other == &copy) names.push_back(other.name);
+      const bool is_peer = copy.works && IsLostLiveMember(i, copy, answers);
+      if (is_equal || is_peer || &other == &copy) names.push_back(other.name);
     }
     if (names.size() == 1 || !copy.history.revision) {
       return fmt::format("{} ({})", copy.name, copy.DescribeState(survey_));
@@ -117,14 +142,15 @@ class Guard {
       losses_.push_back({copy.name, "The damaged values of " + copy.name + " are left out.", true});
       return;
     }
+    const DataCopy& shown = FindNewestLiveCopy(copy, answers);
     const auto count =
-        MayHideJump(copy)
+        MayHideJump(shown)
             ? 0
-            : static_cast<std::uint64_t>(mvcc::CountMissing(newest_.history, Counted(copy)));
+            : static_cast<std::uint64_t>(mvcc::CountMissing(newest_.history, Counted(shown)));
     const std::string writes = count == 0 ? "The last writes" : Count(count, "write");
     const char* fate = IsGivenUp(copy) ? "did not survive an earlier restore" : "will be discarded";
     const std::string text =
-        fmt::format("{} in {} {}.", writes, DescribeLostCopies(copy, answers), fate);
+        fmt::format("{} in {} {}.", writes, DescribeLostCopies(shown, answers), fate);
     losses_.push_back({copy.name, text, true, !IsGivenUp(copy)});
   }
 

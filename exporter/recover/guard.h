@@ -34,8 +34,8 @@ struct KeptData {
 };
 
 struct Loss {
-  std::string copy;  // DataCopy::name
-  std::string text;  // identical for copies that lose the same writes
+  std::string copy;           // DataCopy::name
+  std::string text;           // identical for copies that lose the same writes
   bool is_certain = false;    // false if the loss is only possible
   bool needs_choice = false;  // refuse the plan unless the operator chose the source
   std::optional<std::size_t> unreached = {};  // the member, if its host was not reached

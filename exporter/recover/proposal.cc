@@ -164,7 +164,9 @@ std::string DescribeAction(const ClusterSurvey& survey, const Decision& decision
   if (plan) {
     const bool is_file = !decision.state && plan->snapshot.backup_id.empty() &&
                          !plan->snapshot.file.starts_with("/proc/");
-    return "Restore " + all + " from " + (is_file ? plan->snapshot.file : "the backups") + ".";
+    const std::string& id = plan->snapshot.backup_id;
+    const std::string backups = decision.state || id.empty() ? "the backups" : "backup " + id;
+    return "Restore " + all + " from " + (is_file ? plan->snapshot.file : backups) + ".";
   }
   std::vector<std::string> parts;
   if (!decision.to_start.empty()) {

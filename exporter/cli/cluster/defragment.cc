@@ -83,8 +83,10 @@ int PrintPlan(Console& console, const DefragmentFlags& flags, const upkeep::Recl
     console.out << "Would defragment "
                 << std::ranges::count(plan.actions, Kind::kDefragment, &upkeep::MemberAction::kind)
                 << " of " << Count(plan.actions.size(), "member") << ".\n";
-    if (flags.free_percent == 0)
-      console.out << "Plain `defragment` skips the members that would gain little.\n";
+    if (flags.free_percent == 0) {
+      console.out << "To skip the members that would gain little, run `etcd-warden defragment` "
+                     "instead.\n";
+    }
     console.out << "\n";
   }
   Print(console, flags.format.format(), kDefragmentHeader, rows, json);

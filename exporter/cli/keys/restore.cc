@@ -117,7 +117,7 @@ Status PlanAndExecute(Console& console, Format format, const keys::RestoreSource
 Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock& clock,
                    const ConnectionFlags::Target& target) {
   if (flags.from.empty() && !flags.before.given() && !flags.moment.target().given()) {
-    return {Code::kInvalidArgument, "it is not specified which version of the keys to restore",
+    return {Code::kInvalidArgument, "choose the version to restore",
             "add --before-deletion for deleted keys, or else --at-time, --at-revision, --from or "
             "--incident. That prints a preview, and --apply writes the keys"};
   }

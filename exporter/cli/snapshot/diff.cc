@@ -152,6 +152,7 @@ int RunSnapshotDiff(Console& console, const SnapshotDiffFlags& flags) {
   if (compared.ok()) compared = after->point.snapshot->CheckDigest();
   if (!compared.ok()) return Fail(console, kFailed, compared);
   if (!printer) summary.Print(console, format);
+  if (!printer && console.is_screen()) Note(console, "add --keys to list the keys");
   return kSuccess;
 }
 
