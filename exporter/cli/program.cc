@@ -171,7 +171,9 @@ struct OtherCommand {
 constexpr const char* kUseEtcdctl = "use etcdctl; etcd-warden is not a general-purpose etcd client";
 constexpr const char* kUseEtcdctlForUsers = "use etcdctl to manage users and roles";
 constexpr std::array<OtherCommand, 23> kOtherCommands = {{
-    {"get", "use etcdctl for current values, and `etcd-warden keys show KEY` for earlier ones"},
+    {"get",
+     "use etcdctl for current values, and `etcd-warden keys show KEY --from BACKUP-ID` for earlier "
+     "ones"},
     {"put", "use etcdctl; `etcd-warden keys restore` only writes values from backups"},
     {"del", kUseEtcdctl},
     {"txn", kUseEtcdctl},

@@ -23,7 +23,7 @@ constexpr std::chrono::hours kRivalsWithin{24};
 
 std::string DescribeIncident(const DeletionIncident& incident, bool has_times) {
   return incident.id + " (" + incident.Describe() +
-         (has_times ? ", at " + Absolute(incident.began) + ")" : ")");
+         (has_times ? ", from " + Absolute(incident.began) + ")" : ")");
 }
 
 // The deletions of each incident, by its id.

@@ -84,8 +84,7 @@ int PrintPlan(Console& console, const DefragmentFlags& flags, const upkeep::Recl
                 << std::ranges::count(plan.actions, Kind::kDefragment, &upkeep::MemberAction::kind)
                 << " of " << Count(plan.actions.size(), "member") << ".\n";
     if (flags.free_percent == 0) {
-      console.out << "To skip the members that would gain little, run `etcd-warden defragment` "
-                     "instead.\n";
+      console.out << "Unlike `defrag`, `defragment` skips the members that would gain little.\n";
     }
     console.out << "\n";
   }

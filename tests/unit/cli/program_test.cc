@@ -115,7 +115,7 @@ TEST(Program, SuggestsWhatWasMeant) {
       {{"config", "show"}, "`etcd-warden check-config --print`"},
       {{"backup", "restore", "latest"}, "`etcd-warden recover`"},
       {{"member", "rm", "etcd-1"}, "`etcd-warden member remove`"},
-      {{"restore", "latest"}, "`etcd-warden recover --from latest`"},
+      {{"restore", "latest"}, "`etcd-warden recover --from latest --dry-run`"},
       {{"offsite", "status"}, "`etcd-warden backup list --destination NAME`"},
       {{"diff", "latest"}, "`etcd-warden snapshot diff BACKUP-ID latest`"},
       {{"verify"}, "`etcd-warden backup verify`"},
