@@ -221,7 +221,6 @@ Operate
 Recover
   recover      Repair or restore the cluster (start here)
   keys         Browse key history and restore deleted keys
-  snapshot     List, read and compare the keys in backups
 
 Examples and options:  etcd-warden COMMAND --help
 All commands:          etcd-warden help --all

@@ -12,7 +12,7 @@ constexpr auto kCauseTable = std::to_array<CauseEntry>({
     {Cause::kHandshakeRefused, 3, "the TLS handshake fails",
      "check the expiry, names and CA of the server and client certificates"},
     {Cause::kCallHangs, 4, "etcd accepts connections but does not respond",
-     "the cause is unknown from here; run `etcd-warden status` on the member's host, which checks "
+     "the cause is unknown from here; run `status` on the member's host, which checks "
      "its log and settings"},
     {Cause::kReadFails, 5, "reads fail for no local reason",
      "check the disks and logs of this member and the leader, and the network between them"},

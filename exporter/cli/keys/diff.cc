@@ -69,7 +69,7 @@ Status RunKeysDiff(Console& console, const KeysDiffFlags& flags) {
   if (!flags.period.since.given()) {
     return {Code::kInvalidArgument, "--since or --since-revision is required",
             "add a time, as in --since 1h, or compare a backup with the newest state: "
-            "`etcd-warden snapshot diff BACKUP-ID latest`"};
+            "`snapshot diff BACKUP-ID latest`"};
   }
   WARDEN_ASSIGN_OR_RETURN(kubernetes::Selector selector, flags.selector.Read());
   WARDEN_ASSIGN_OR_RETURN(const history::ShowOptions options, flags.show.Read());

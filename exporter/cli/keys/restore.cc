@@ -119,7 +119,7 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
   if (flags.from.empty() && !flags.before.given() && !flags.moment.target().given()) {
     return {Code::kInvalidArgument, "choose the version to restore",
             "add --before-deletion for deleted keys, or else --at-time, --at-revision, --from or "
-            "--incident. That prints a preview, and --apply writes the keys"};
+            "--incident. Nothing is written without --apply"};
   }
   WARDEN_ASSIGN_OR_RETURN(const kubernetes::Selector selector, ReadSelection(flags));
   WARDEN_ASSIGN_OR_RETURN(keys::RestoreOptions options,
