@@ -239,8 +239,9 @@ class Rebuilds(RepairTest):
         # etcd would listen with TLS, but the members would dial each other without it.
         for member, old in zip(cluster.members, plain.members, strict=True):
             self.install(member, f"--initial-advertise-peer-urls={old.peer_url}")
+        earlier = set(plain.directory.glob("*pre-restore-*"))  # of the other test in this class
         self.assertNotIn("Stop the old cluster", self.warden(*rebuild, code=1))
-        self.assertEqual([], list(plain.directory.glob("**/*pre-restore-*")))
+        self.assertEqual(earlier, set(plain.directory.glob("*pre-restore-*")))
 
         for member in cluster.members:
             self.install(member)
