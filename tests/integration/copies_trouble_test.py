@@ -404,7 +404,7 @@ class ThisMachine(TroubleTest):
         other = AgeKey(self.directory / "other.txt")
         flag = f"--identity={other.identity}"
         self.fail_with("no identity matched", self.backup("fetch", config, "latest", flag))
-        self.fail_with("identity file", self.backup("fetch", config, "latest"))
+        self.fail_with("--key-file", self.backup("fetch", config, "latest"))
         self.assertEqual([], self.local(config))
         self.no_leftovers()
         self.succeed("fetch", config, manifest["id"], f"--identity={self.key.identity}")
