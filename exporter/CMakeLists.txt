@@ -374,7 +374,7 @@ warden_module(doctor
           access.cc backups.cc certificates.cc cluster.cc credentials.cc daemon.cc examine.cc installed_service.cc
           destinations.cc directory_access.cc down_members.cc host_problems.cc
           maintenance.cc members.cc repository.cc running_daemon.cc setup.cc snippets.cc
-          service.cc service_files.cc service_state.cc)
+          service.cc service_files.cc service_state.cc upgrade_steps.cc)
 
 warden_module(setup
   LAYER faces

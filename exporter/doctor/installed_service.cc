@@ -93,6 +93,7 @@ Result<InstalledService> ReadInstalledService(Files& files) {
   const std::vector<std::string>& errors = settings["SystemCallErrorNumber"];
   service.has_outdated_filter =
       !settings["SystemCallFilter"].empty() && !errors.empty() && errors.back() == "EPERM";
+  service.sets_oom_score = !settings["OOMScoreAdjust"].empty();
   return service;
 }
 

@@ -31,6 +31,7 @@ struct InstalledService {
   // Earlier units fail unlisted system calls with EPERM. If systemd's list lacks clone3, as on
   // RHEL 8, no thread can start.
   bool has_outdated_filter = false;
+  bool sets_oom_score = false;
 };
 
 // Returns kNotFound if the service is not installed.

@@ -70,6 +70,7 @@ class Complete(DoctorTest):
         # Whether a database at its quota would fit depends on this host.
         self.assertIn(checks.pop("projected disk use")["severity"], ("ok", "note"))
         self.assertEqual("note", checks.pop("recoverability")["severity"], "nas is a local disk")
+        self.assertEqual("note", checks.pop("message labels")["severity"], "an upgrade step")
         expected = {f"endpoint {endpoint}" for endpoint in self.cluster.endpoints} | {
             "members", "health", "certificates", "users", "snapshots", "clock", "backup directory",
             "room for backups", "backups", "destination nas", "drills", "webhook", "daemon",

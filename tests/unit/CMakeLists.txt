@@ -288,7 +288,7 @@ warden_test(host_files_test
 warden_test(doctor_test
   SOURCES doctor/access_test.cc doctor/backups_test.cc doctor/cluster_test.cc doctor/credentials_test.cc
           doctor/daemon_test.cc doctor/failures_test.cc doctor/members_test.cc doctor/running_daemon_test.cc
-          doctor/data_disk_test.cc doctor/maintenance_test.cc doctor/service_test.cc
+          doctor/data_disk_test.cc doctor/maintenance_test.cc doctor/service_test.cc doctor/upgrade_steps_test.cc
           doctor/down_members_test.cc doctor/bundle_test.cc doctor/setup_test.cc doctor/snippets_test.cc
   DEPENDS warden_doctor warden_fake_etcd warden_setup warden_test_databases)
 

@@ -25,6 +25,7 @@
 #include "exporter/doctor/examine.h"
 #include "exporter/doctor/service.h"
 #include "exporter/doctor/snippets.h"
+#include "exporter/doctor/upgrade_steps.h"
 #include "exporter/setup/key_file.h"
 #include "exporter/setup/target.h"
 
@@ -208,6 +209,10 @@ Findings ExaminePatient(const Patient& patient, const doctor::DaemonSetup& daemo
          doctor::ExamineCluster(*cluster, options, env), cluster->name});
   }
   if (patient.file) add({"this host", {doctor::ExamineDaemon(**patient.file, daemon, env)}});
+  if (patient.file && daemon.should_run) {
+    Findings steps = doctor::ExamineUpgradeSteps(env.files, patient.config_file, **patient.file);
+    if (!steps.empty()) add({"upgrade from 0.1", {std::move(steps)}});
+  }
   return all;
 }
 
