@@ -222,6 +222,7 @@ class States(PageTest):
         for name in ("<b>", *"abcd"):
             self.prod.etcdctl("put", f"/registry/secrets/shop/{name}", "k8s:enc:PRIVATE")
         self.prod.etcdctl("del", "--prefix", "/registry/secrets/")
+        self.addCleanup(self.forget_deleted_keys)
         wait_until(lambda: has("/keys", "5 objects"), 60, "the page has the deletion")
         self.assertFalse(has("/keys", "PRIVATE"))
         page = self.open(warden.url.replace("//", f"//{USER}:{PASSWORD}@"))
@@ -231,6 +232,11 @@ class States(PageTest):
         self.assertRegex(page.text("div.incidents"), r"(?s)shop/<b>.*keys restore --incident \d+-")
         self.assertEqual(1, page.evaluate("document.querySelectorAll('rect.deletions').length"))
         self.check_looks(page, "deletions")
+
+    def forget_deleted_keys(self) -> None:
+        """With /registry/ in its history, the shared cluster would count as a Kubernetes cluster."""
+        written = json.loads(self.prod.etcdctl("put", "/compacted", "1", "-w", "json"))
+        self.prod.etcdctl("compact", "--physical", str(written["header"]["revision"]))
 
     def test_empty(self) -> None:
         never = {"schedules": [{"cron": "0 0 1 1 *"}]}
