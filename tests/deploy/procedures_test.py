@@ -155,6 +155,9 @@ class GrowingInstallation(Site):
             give(first, "warden-ca.crt", second.must("cat", HOME / "warden-ca.crt"))
             # Drops the earlier test alert, which the first instance could otherwise claim again.
             first.must("systemctl", "restart", "prometheus-alertmanager")
+            # Until it is ready, the next step's reload would kill it.
+            ready = ("curl", "-fsS", "http://127.0.0.1:9093/-/ready")
+            eventually(lambda: first.run(*ready).code == 0, "Alertmanager is ready")
             steps.run(first, 6, 7)
             self.await_alert_backup(second)
             steps.run(second, 8)
