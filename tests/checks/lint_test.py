@@ -1,13 +1,18 @@
 #!/usr/bin/env -S python3 -B
-"""Each linter must reject a bad new file, and must not look at an older file."""
+"""Each linter must reject a bad new file, and must not look at an older file.
+
+Shell scripts of any age must at least parse.
+"""
 
 import re
+import runpy
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
 LINT = Path(__file__).resolve().with_name("lint")
+ROOT = LINT.parents[2]
 GUARDED = """class __attribute__((capability("mutex"))) Mutex {};
 
 class Counter {
@@ -43,6 +48,24 @@ FAULTY = {
     "deploy/untyped.py": ("def double(number):\n    return 2 * number\n", "mypy"),
     "deploy/unquoted": ("#!/usr/bin/env bash\nls $1\n", "shellcheck"),
 }
+
+
+class ShellSyntaxTest(unittest.TestCase):
+    def test_every_tracked_script_parses(self) -> None:
+        if not (ROOT / ".git").exists():
+            self.skipTest("this is not a git clone")
+        language_of = runpy.run_path(str(LINT))["language_of"]
+        command = ["git", "-c", "safe.directory=*", "ls-files", "-z"]
+        names = subprocess.check_output(command, cwd=ROOT, text=True).split("\0")
+        paths = (ROOT / name for name in names)
+        scripts = [path for path in paths if path.is_file() and language_of(path) == "shell"]
+        self.assertIn(ROOT / "tests/run", scripts)
+        for script in scripts:
+            with self.subTest(str(script)):
+                done = subprocess.run(
+                    ["bash", "-n", script], capture_output=True, text=True, check=False
+                )
+                self.assertEqual((done.returncode, done.stderr), (0, ""))
 
 
 class LintTest(unittest.TestCase):
