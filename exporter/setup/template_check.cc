@@ -11,19 +11,10 @@
 namespace warden::setup {
 namespace {
 
-// The chart's _template_check.tpl repeats these lists.
+// The variables of Prometheus and vmalert. The chart's _template_check.tpl repeats this list.
 constexpr std::string_view kTemplateVariables =
     "$ $labels $value $externalLabels $externalURL "
     "$activeAt $alertID $expr $for $groupID $interval $isPartial $type";
-constexpr std::string_view kTemplateBuiltins =
-    "and block break call continue define else end eq false ge gt html if index js le len lt ne "
-    "nil not or print printf println range slice template true urlquery with";
-constexpr std::string_view kTemplateFunctions =
-    "args crlfEscape externalURL first formatTime graphLink htmlEscape humanize humanize1024 "
-    "humanizeDuration humanizePercentage humanizeTimestamp jsonEscape label match now "
-    "parseDuration parseDurationTime pathEscape pathPrefix query queryEscape quotesEscape "
-    "reReplaceAll safeHtml sortByLabel stripDomain stripPort strvalue tableLink title toDuration "
-    "toLower toTime toUpper urlQueryEscape value";
 
 using TemplateTokens = std::vector<std::string>;
 
@@ -56,21 +47,14 @@ Result<TemplateTokens> ConsumeAction(re2::StringPiece& rest) {
 }
 
 // `scopes` has the variables of each open block, separated by spaces.
-Status CheckTemplateNames(const TemplateTokens& tokens, std::vector<std::string>& scopes) {
-  static const RE2 identifier(R"([\pL_].*)");
+Status CheckTemplateVariables(const TemplateTokens& tokens, std::vector<std::string>& scopes) {
   for (auto token = tokens.begin(); token != tokens.end(); ++token) {
-    if (token->starts_with('$')) {
-      if (token + 1 != tokens.end() && IsTemplateWord(":= ,", token[1]))
-        scopes.back().append(" ").append(*token);
-      if (IsTemplateWord(Join(scopes, " "), *token)) continue;
-      return InvalidTemplate("undefined variable " + *token,
-                             "use $labels, $value, $externalLabels or $externalURL");
-    }
-    if (RE2::FullMatch(*token, identifier) && !IsTemplateWord(kTemplateBuiltins, *token) &&
-        !IsTemplateWord(kTemplateFunctions, *token)) {
-      return InvalidTemplate("unknown function " + *token,
-                             "see the Prometheus template reference; variables start with $");
-    }
+    if (!token->starts_with('$')) continue;
+    if (token + 1 != tokens.end() && IsTemplateWord(":= ,", token[1]))
+      scopes.back().append(" ").append(*token);
+    if (IsTemplateWord(Join(scopes, " "), *token)) continue;
+    return InvalidTemplate("undefined variable " + *token,
+                           "use $labels, $value, $externalLabels or $externalURL");
   }
   return {};
 }
@@ -88,7 +72,7 @@ Status CheckTemplate(std::string_view text) {
       return InvalidTemplate("unexpected " + keyword, "remove it, or add its if, with or range");
     if (IsTemplateWord("block define if range with", keyword)) scopes.emplace_back();
     if (keyword == "end") scopes.pop_back();
-    WARDEN_RETURN_IF_ERROR(CheckTemplateNames(tokens, scopes));
+    WARDEN_RETURN_IF_ERROR(CheckTemplateVariables(tokens, scopes));
   }
   if (scopes.size() > 1) return InvalidTemplate("a block is not closed", "add {{ end }}");
   return {};

@@ -8,8 +8,9 @@
 
 namespace warden::setup {
 
-// Checks braces, quotes, parentheses, blocks, and the names of variables and functions. Accepts the
-// names of both Prometheus and vmalert. This is not a full parser, so promtool can find more.
+// Checks braces, quotes, parentheses, blocks and variables, so that `rules --directory` refuses the
+// common typos before it replaces working files. Function names are left to promtool, because they
+// depend on the version of Prometheus.
 Status CheckTemplate(std::string_view text);
 
 }  // namespace warden::setup

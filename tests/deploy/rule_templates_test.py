@@ -1,13 +1,12 @@
 #!/usr/bin/env -S python3 -B
-"""`etcd-warden rules` and the chart reject the same template typos as Prometheus."""
+"""`etcd-warden rules` and the chart reject invalid template syntax; promtool checks functions."""
 
 import json
-import re
 import tempfile
 import unittest
 from pathlib import Path
 
-from support import BINARY, ROOT, load, run, template, values
+from support import BINARY, load, load_all, one, run, template, values
 
 VALID = (
     "{{ $labels.member }} of {{$externalLabels.site}}: {{ $value | humanize1024 }}",
@@ -16,16 +15,14 @@ VALID = (
     '{{ range $i, $s := query "up" }}{{ $i }} {{ $s | label "job" }} {{ $.Value }}{{ end }}',
     '{{ $n := 1 }}{{ with query "up" }}{{ $n = (. | first).Value }}{{ end }}{{ $n }}',
     '{{ define "name" }}{{ . }}{{ end }}{{ template "name" $labels.member }}',
+    "{{ printf \"a\\nb %c\" 'x' | toUpper }} {{ $n:=humanize 1 }}{{ if and true $n }}{{end}}",
     "{{/* it's a }} comment */}} costs $5 }} größer {",
 )
 INVALID = (
     "{{ $label.member }}",
-    "{{ labels.member }}",
     "{{ $labels.member } is down",
     "{{ $labels.member",
     "{{ $labels.team-name }}",
-    "{{ $value | humanise }}",
-    "{{ $labels.member | upper }}",
     "{{ printf '%.1f' $value }}",
     '{{ printf "%.1f $value }}',
     "{{ humanize ($value }}",
@@ -35,6 +32,7 @@ INVALID = (
     "{{ with $n := 1 }}{{ end }}{{ $n }}",
     "{{ }}",
 )
+UNKNOWN_FUNCTIONS = ("{{ $value | humanise }}", "{{ $labels.member|upper }}", "{{labels.member}}")
 
 
 class Case(unittest.TestCase):
@@ -57,6 +55,16 @@ class Case(unittest.TestCase):
                 self.assertNotEqual(0, done.returncode)
                 self.assertIn("mistyped", done.stderr)
 
+    def assert_promtool_checks_functions(self, generate):
+        """`generate` takes the settings of one alert, and returns the rules."""
+        for text in (VALID[0], *UNKNOWN_FUNCTIONS):
+            with self.subTest(text):
+                rules = generate({"annotations": {"text": text}})
+                done = run("promtool", "check", "rules", "/dev/stdin", text=rules)
+                is_unknown = text in UNKNOWN_FUNCTIONS
+                self.assertEqual(is_unknown, done.returncode != 0, done.stderr)
+                self.assertEqual(is_unknown, "not defined" in done.stderr, done.stderr)
+
 
 class Command(Case):
     def test_prometheus_agrees_with_the_examples(self):
@@ -75,23 +83,32 @@ class Command(Case):
         done = run("promtool", "check", "rules", self.directory / "etcd-warden.rules.yml")
         self.assertEqual(0, done.returncode, done.stderr)
 
-    def test_the_chart_knows_the_same_names(self):
-        source = (ROOT / "exporter/setup/template_check.cc").read_text()
-        chart = (ROOT / "deploy/helm/etcd-warden/templates/_template_check.tpl").read_text()
-        lines = re.findall(r'^    "(?:\$ )?(.*)";?$', source, re.MULTILINE)
-        self.assertTrue(lines)
-        for names in lines:
-            self.assertIn(names, chart)
+    def test_function_names_are_left_to_promtool(self):
+        def generate(settings):
+            overrides = self.write({"alerts": {"EtcdQuorumLost": settings}})
+            done = run(BINARY, "rules", "--overrides", overrides)
+            self.assertEqual(0, done.returncode, done.stderr)
+            return done.stdout
+
+        self.assert_promtool_checks_functions(generate)
 
 
 class Chart(Case):
-    def test_a_typo_is_not_rendered(self):
-        def render(settings):
-            document = load(values("default").read_text())
-            document["prometheusRule"] = {"enabled": True, "alerts": {"EtcdQuorumLost": settings}}
-            return template(self.write(document))
+    def render(self, settings):
+        document = load(values("default").read_text())
+        document["prometheusRule"] = {"enabled": True, "alerts": {"EtcdQuorumLost": settings}}
+        return template(self.write(document))
 
-        self.assert_finds_typos(render)
+    def test_a_typo_is_not_rendered(self):
+        self.assert_finds_typos(self.render)
+
+    def test_function_names_are_left_to_promtool(self):
+        def generate(settings):
+            done = self.render(settings)
+            self.assertEqual(0, done.returncode, done.stderr)
+            return json.dumps(one(load_all(done.stdout), "PrometheusRule")["spec"])
+
+        self.assert_promtool_checks_functions(generate)
 
 
 if __name__ == "__main__":
