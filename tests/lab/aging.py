@@ -19,7 +19,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from lab import ROOT
-from lab.gateway import LONG_TIMEOUT, Gateway, encode
+from lab.gateway import LONG_TIMEOUT, EtcdClient, encode
 from lab.process import Process
 from lab.programs import etcd_programs
 from lab.waiting import LabError, wait_until
@@ -131,7 +131,7 @@ class _Server(Process):
 
     def call(self, path: str, **fields: Any) -> Any:
         def attempt() -> list[Any]:
-            return [Gateway(self._host, None, None).call(path, LONG_TIMEOUT / 4, **fields)]
+            return [EtcdClient(self._host, None, None).call(path, LONG_TIMEOUT / 4, **fields)]
 
         return wait_until(attempt, LIMIT, f"{self.name} accepts {path}", [self])[0]
 

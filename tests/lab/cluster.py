@@ -8,7 +8,7 @@ from typing import Any
 
 from lab import aging, credentials, sandbox
 from lab.disk import Disk
-from lab.gateway import LONG_TIMEOUT, EtcdError, Gateway
+from lab.gateway import LONG_TIMEOUT, EtcdError, EtcdClient
 from lab.installation import FIRST_HOST, Installation
 from lab.installers import INSTALLERS
 from lab.installers.base import Node
@@ -38,10 +38,10 @@ class Member:
     def __repr__(self) -> str:
         return self.name
 
-    def connect(self) -> Gateway:
+    def connect(self) -> EtcdClient:
         host, port = self._installer.gateway_address(self.machine)
         network = self.machine.network if host == "127.0.0.1" else nullcontext
-        return Gateway(host, self._cluster.tls, self._cluster.password, network, port)
+        return EtcdClient(host, self._cluster.tls, self._cluster.password, network, port)
 
     def _node(self, initial_cluster: str, state: str) -> Node:
         installation = self._cluster.installation

@@ -1,11 +1,15 @@
-"""A client of etcd's JSON gateway. One object serves one thread."""
+"""The lab's client for etcd's JSON gateway.
+
+It supports authentication, network namespaces and watches. The older `keys.Gateway` reaches only
+the loopback clusters of the integration tests.
+"""
 
 import http.client
 import json
 import ssl
 from base64 import b64decode, b64encode
-from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, nullcontext
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import Any
 
 from lab.history import Change, Delete, Put, Record, State
@@ -17,14 +21,32 @@ ALL_KEYS = {"key": "AA==", "range_end": "AA=="}
 
 
 class EtcdError(OSError):
-    """etcd refused the request or did not answer. A write may have happened nevertheless."""
+    """etcd refused the request or did not respond. A write may still have been applied."""
 
 
 def encode(data: bytes) -> str:
     return b64encode(data).decode()
 
 
-class Gateway:
+def prefix_range(prefix: bytes) -> dict[str, str]:
+    """The request fields that select all keys with this prefix."""
+    return {"key": encode(prefix), "range_end": encode(prefix[:-1] + bytes([prefix[-1] + 1]))}
+
+
+def _put_request(put: Put) -> dict[str, object]:
+    return {"key": encode(put.key), "value": encode(put.value), "lease": put.lease}
+
+
+def _request_op(change: Change) -> dict[str, object]:
+    if isinstance(change, Put):
+        return {"request_put": _put_request(change)}
+    keys = prefix_range(change.key) if change.is_prefix else {"key": encode(change.key)}
+    return {"request_delete_range": keys}
+
+
+class EtcdClient:
+    """One connection to one member. Not thread-safe."""
+
     def __init__(
         self,
         host: str,
@@ -33,7 +55,7 @@ class Gateway:
         network: Callable[[], AbstractContextManager[None]] = nullcontext,
         port: int = PORT,
     ) -> None:
-        """`network` is that of the member's machine, if the member listens only there."""
+        """`network` enters the host's network namespace, for a member that listens on loopback."""
         self.password = password
         self._network = network
         self._token: str | None = None
@@ -70,6 +92,17 @@ class Gateway:
             raise EtcdError(response.read(300).decode(errors="replace").strip())
         return response
 
+    def put(self, put: Put, timeout: float = TIMEOUT) -> Any:
+        return self.call("kv/put", timeout, **_put_request(put))
+
+    def txn(self, changes: Iterable[Change], timeout: float = TIMEOUT, **fields: Any) -> Any:
+        """Applies the changes in one revision. `fields` can add `compare` and `failure`."""
+        return self.call("kv/txn", timeout, success=list(map(_request_op, changes)), **fields)
+
+    def compact(self, revision: int, timeout: float = LONG_TIMEOUT) -> None:
+        """Returns once the old revisions are gone from the database."""
+        self.call("kv/compaction", timeout, revision=revision, physical=True)
+
     def revision(self) -> int:
         return int(self.call("kv/range", key="AA==")["header"]["revision"])
 
@@ -87,7 +120,7 @@ class Gateway:
         }
 
     def lease_life(self, lease: int) -> int:
-        """The seconds for which the lease was granted; 0 if it does not exist."""
+        """The lease's granted TTL in seconds, or 0 if it does not exist."""
         return int(self.call("lease/timetolive", LONG_TIMEOUT, ID=lease).get("grantedTTL", 0))
 
     def changes(self, first: int, last: int) -> dict[int, list[Change]]:
@@ -107,6 +140,16 @@ class Gateway:
             raise EtcdError(f"watch: {error}") from error
         self._connection.close()
         return found
+
+
+@contextmanager
+def connect_local(port: int) -> Iterator[EtcdClient]:
+    """Connects to a member on 127.0.0.1 without TLS or authentication."""
+    client = EtcdClient("127.0.0.1", None, None, port=port)
+    try:
+        yield client
+    finally:
+        client.reset()
 
 
 def _events(result: Any) -> Iterator[tuple[int, Change]]:

@@ -5,11 +5,10 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from random import Random
-from typing import Any
 
 from lab.attempts import NOTICE_TIME, Attempt, was_blocked, was_writable
 from lab.cluster import Cluster, Member
-from lab.gateway import LONG_TIMEOUT, TIMEOUT, EtcdError, Gateway, encode
+from lab.gateway import TIMEOUT, EtcdError, EtcdClient
 from lab.history import Acknowledgement, Change, Delete, History, Put, State, describe_difference
 from lab.sandbox import LOGS
 from lab.waiting import LabError, wait_until
@@ -24,15 +23,7 @@ BUSY_PREFIXES = (b"/plain/", b"/pair/", b"/short/", b"/long/", b"/large/")
 LEDGER = Put(b"/ledger", b"ledger-of-the-witness;" * 400)
 
 
-def _operation(change: Change) -> Any:
-    key = encode(change.key)
-    if isinstance(change, Put):
-        return {"request_put": {"key": key, "value": encode(change.value), "lease": change.lease}}
-    end = change.key[:-1] + bytes([change.key[-1] + 1]) if change.is_prefix else b""
-    return {"request_delete_range": {"key": key, "range_end": encode(end)}}
-
-
-def describe_restored(gateway: Gateway, expected: State, revision: int) -> str | None:
+def describe_restored(gateway: EtcdClient, expected: State, revision: int) -> str | None:
     """How the keys that a restored etcd has at this revision differ from the log."""
     try:
         return describe_difference(expected, gateway.state(revision))
@@ -79,15 +70,16 @@ class Witness:
     def history_at(self, moment: float) -> History:
         return [each for each in self.histories if each.begins <= moment][-1]
 
-    def write(self, gateway: Gateway, changes: Sequence[Change], timeout: float = TIMEOUT) -> None:
+    def write(
+        self, gateway: EtcdClient, changes: Sequence[Change], timeout: float = TIMEOUT
+    ) -> None:
         """Writes one revision: a single put as it is, and everything else as a transaction."""
-        operations = [_operation(change) for change in changes]
         sent = time.time()
         if len(changes) == 1 and isinstance(changes[0], Put):
-            answer = gateway.call("kv/put", timeout, **operations[0]["request_put"])
+            answer = gateway.put(changes[0], timeout)
         else:
             self._sent.append(changes)
-            answer = gateway.call("kv/txn", timeout, success=operations)
+            answer = gateway.txn(changes, timeout)
             results = [each.get("response_delete_range") for each in answer["responses"]]
             if all(each is not None and "deleted" not in each for each in results):
                 return  # nothing was deleted, so there is no new revision
@@ -98,7 +90,7 @@ class Witness:
             f"{done.answered:.3f} revision {done.revision}: {first} of {len(changes)}\n"
         )
 
-    def write_with_lease(self, gateway: Gateway, key: bytes, seconds: int) -> None:
+    def write_with_lease(self, gateway: EtcdClient, key: bytes, seconds: int) -> None:
         lease = int(gateway.call("lease/grant", TTL=seconds)["ID"])
         self.leases[lease] = seconds
         self.write(gateway, [Put(key, b"leased", lease)])
@@ -124,7 +116,7 @@ class Witness:
     def _random_put(random: Random) -> Put:
         return Put(b"/plain/%d" % random.randrange(50), random.randbytes(random.randrange(40)))
 
-    def _write_something_else(self, gateway: Gateway, random: Random) -> None:
+    def _write_something_else(self, gateway: EtcdClient, random: Random) -> None:
         chance, number = random.random(), random.randrange(1000)
         if chance < 0.1:
             deleted = Delete(self._random_put(random).key)
@@ -171,7 +163,7 @@ class Witness:
             sent = [list(each) for each in self._sent if puts and set(puts) <= set(each)]
             self.history.changes[gap] = sent[-1] if sent else list(puts)
 
-    def connect(self) -> Gateway:
+    def connect(self) -> EtcdClient:
         """Connects to the undamaged member that acknowledged a write most recently."""
 
         def last_success(member: Member) -> float:
@@ -185,7 +177,7 @@ class Witness:
         with suppress(EtcdError):
             self._fill_gaps(revision)
         try:
-            self.connect().call("kv/compaction", LONG_TIMEOUT, revision=revision, physical=True)
+            self.connect().compact(revision)
         except EtcdError as error:
             if "has been compacted" not in str(error):
                 raise

@@ -1,4 +1,7 @@
-"""The judge: a log of the writes that etcd has acknowledged, which etcdctl reads back."""
+"""A log of the writes that etcd has acknowledged, and a check that every member has them.
+
+It uses etcdctl, because etcd's JSON gateway cannot authenticate a user by client certificate.
+"""
 
 import itertools
 import json

@@ -15,6 +15,7 @@ from pathlib import Path
 
 from lab import credentials
 from lab.gateway import ALL_KEYS, LONG_TIMEOUT, PORT, EtcdError, encode
+from lab.history import Put
 from lab.installation import PEER_PORT
 from lab.machine import START_LIMIT
 from lab.process import Process
@@ -101,7 +102,7 @@ def compaction_never_runs(world: World) -> Iterator[None]:
 def pages_are_free(world: World) -> Iterator[None]:
     _fill(world, 0.85, is_one_key=True)
     gateway = world.ranks[0].connect()
-    gateway.call("kv/compaction", LONG_TIMEOUT, revision=gateway.revision(), physical=True)
+    gateway.compact(gateway.revision())
     yield
 
 
@@ -205,12 +206,11 @@ def leases_leak(world: World) -> Iterator[None]:
 
 
 def client_lists_everything(world: World) -> Iterator[None]:
-    member, value = world.ranks[0], encode(bytes(200))
+    member = world.ranks[0]
     gateway = member.connect()
     for batch in range(100):
-        keys = (encode(b"/pods/%d/%d" % (batch, number)) for number in range(1000))
-        puts = [{"request_put": {"key": key, "value": value}} for key in keys]
-        gateway.call("kv/txn", LONG_TIMEOUT, success=puts)
+        puts = (Put(b"/pods/%d/%d" % (batch, number), bytes(200)) for number in range(1000))
+        gateway.txn(puts, LONG_TIMEOUT)
 
     def keep_listing() -> None:
         request = {"sort_target": "MOD", "sort_order": "DESCEND", "limit": 5000, **ALL_KEYS}

@@ -14,7 +14,8 @@ from harness.support import BINARY
 from laboratory import Laboratory
 
 from lab import ports
-from lab.gateway import Gateway, encode
+from lab.gateway import connect_local
+from lab.history import Put
 from lab.loopback import EtcdCluster, Ports, Warden
 from lab.waiting import LabError, wait_until
 
@@ -33,7 +34,7 @@ class Workload:
         self.member = cluster.members[0]
         lab.callback(shutil.rmtree, self.member.data, ignore_errors=True)
         lab.enter_context(cluster)
-        self._etcd = Gateway("127.0.0.1", None, None, port=self.member.client_port)
+        self._etcd = lab.enter_context(connect_local(self.member.client_port))
         self._random = random.Random(1)
         self._leases = [self._object(UPDATE_BYTES - UPDATE_NEW_BYTES) for _ in range(NODES)]
         for first in range(0, megabytes * 10**6 // OBJECT_BYTES, NODES):
@@ -44,11 +45,8 @@ class Workload:
         return self._random.randbytes(size // 5) * 5
 
     def _put(self, values: dict[str, bytes]) -> int:
-        puts = [
-            {"requestPut": {"key": encode(key.encode()), "value": encode(value)}}
-            for key, value in values.items()
-        ]
-        return int(self._etcd.call("kv/txn", TIMEOUT, success=puts)["header"]["revision"])
+        puts = (Put(key.encode(), value) for key, value in values.items())
+        return int(self._etcd.txn(puts, TIMEOUT)["header"]["revision"])
 
     def _renew(self, *nodes: int) -> int:
         values = {i: self._leases[i] + self._random.randbytes(UPDATE_NEW_BYTES) for i in nodes}
@@ -58,7 +56,7 @@ class Workload:
         for batch in range(count // NODES):
             revision = self._renew(*range(NODES))
             if batch % 6 == 5:
-                self._etcd.call("kv/compaction", TIMEOUT, revision=revision - 1, physical=True)
+                self._etcd.compact(revision - 1, TIMEOUT)
 
     @contextmanager
     def writing(self) -> Iterator[list[float]]:

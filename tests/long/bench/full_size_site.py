@@ -13,7 +13,7 @@ from typing import Any
 from laboratory import Laboratory
 
 from lab import ROOT, ports
-from lab.gateway import ALL_KEYS, EtcdError, Gateway, encode
+from lab.gateway import ALL_KEYS, EtcdError, connect_local, encode, prefix_range
 from lab.loopback import EtcdCluster, Ports
 from lab.process import Process, environment
 from lab.release import Release
@@ -77,10 +77,6 @@ class Buckets:
         return [each["size"] for each in listed if each["key"].endswith(".db.zst.age")]
 
 
-def _range_of(prefix: str) -> dict[str, str]:
-    return {"key": encode(prefix.encode()), "range_end": encode(prefix.encode() + b"\xff")}
-
-
 def _object(api_version: str, kind: str, namespace: str, name: str, **fields: Any) -> bytes:
     metadata = {"name": name, "namespace": namespace, "uid": f"{kind}-{name}"}
     metadata["creationTimestamp"] = "2024-01-01T00:00:00Z"
@@ -103,21 +99,18 @@ class Database:
         self._load = lab.tool("load", f"127.0.0.1:{self.member.client_port}", "1")
 
     def call(self, path: str, **fields: Any) -> Any:
-        gateway = Gateway("127.0.0.1", None, None, port=self.member.client_port)
-        try:
-            return gateway.call(path, TIMEOUT, **fields)
-        finally:
-            gateway.reset()
+        with connect_local(self.member.client_port) as client:
+            return client.call(path, TIMEOUT, **fields)
 
     def put(self, key: str, value: bytes) -> None:
         self.call("kv/put", key=encode(key.encode()), value=encode(value))
 
     def read(self, prefix: str) -> dict[str, bytes]:
-        pairs = self.call("kv/range", **_range_of(prefix)).get("kvs", [])
+        pairs = self.call("kv/range", **prefix_range(prefix.encode())).get("kvs", [])
         return {b64decode(each["key"]).decode(): b64decode(each["value"]) for each in pairs}
 
     def delete(self, prefix: str) -> None:
-        self.call("kv/deleterange", **_range_of(prefix))
+        self.call("kv/deleterange", **prefix_range(prefix.encode()))
 
     def count_keys(self) -> int:
         return int(self.call("kv/range", count_only=True, **ALL_KEYS)["count"])

@@ -17,7 +17,8 @@ from measure import Row, Times, interleave, ratio
 from proof import MEGABYTE, Timed, newest_release
 
 from lab import ports
-from lab.gateway import ALL_KEYS, Gateway, encode
+from lab.gateway import ALL_KEYS, connect_local, prefix_range
+from lab.history import Put
 from lab.loopback import Command, EtcdCluster, Ports, Warden
 from lab.waiting import LabError, wait_until
 
@@ -56,16 +57,12 @@ def _decode(response: dict[str, list[dict[str, str]]]) -> Values:
 
 
 def _call(cluster: EtcdCluster, path: str, **fields: object) -> dict:
-    gateway = Gateway("127.0.0.1", None, None, port=cluster.members[0].client_port)
-    try:
-        return gateway.call(path, TIMEOUT, **fields)
-    finally:
-        gateway.reset()
+    with connect_local(cluster.members[0].client_port) as client:
+        return client.call(path, TIMEOUT, **fields)
 
 
 def _range(number: int) -> dict[str, str]:
-    key = _prefix(number).encode()
-    return {"key": encode(key), "range_end": encode(key + b"\xff")}
+    return prefix_range(_prefix(number).encode())
 
 
 def _state(cluster: EtcdCluster) -> tuple[str, str, Values]:
@@ -118,8 +115,9 @@ class Site:
             for index, size in enumerate(VALUE_BYTES):
                 key = f"{_prefix(number)}{index:03}".encode()
                 value = self._random.randbytes(size // 5) * 5
-                puts.append({"requestPut": {"key": encode(key), "value": encode(value)}})
-            _call(self._cluster, "kv/txn", success=puts)
+                puts.append(Put(key, value))
+            with connect_local(self._cluster.members[0].client_port) as client:
+                client.txn(puts, TIMEOUT)
 
     def _start_daemon(self) -> Warden:
         config = self._home / "etcd-warden.yaml"

@@ -9,7 +9,8 @@ from pathlib import Path
 
 from lab import sandbox, ssh
 from lab.cluster import Cluster
-from lab.gateway import LONG_TIMEOUT, encode
+from lab.gateway import LONG_TIMEOUT
+from lab.history import Put
 from lab.installation import Installation
 from lab.machine import COMMAND_LIMIT, Job
 from lab.report import Report
@@ -73,16 +74,8 @@ def measure(plan: Measurement, world: World) -> dict[str, list[float]]:
     warden.set_up()
     gateway = cluster.members[0].connect()
     for number in range(plan.megabytes):
-        puts = [
-            {
-                "request_put": {
-                    "key": encode(b"/%d/%d" % (number, part)),
-                    "value": encode(os.urandom(3900)),
-                }
-            }
-            for part in range(250)
-        ]
-        gateway.call("kv/txn", LONG_TIMEOUT, success=puts)
+        puts = (Put(b"/%d/%d" % (number, part), os.urandom(3900)) for part in range(250))
+        gateway.txn(puts, LONG_TIMEOUT)
     warden.run("backup", "take")
     [file] = warden.directory.glob("*.db")
     for member in cluster.members:

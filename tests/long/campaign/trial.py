@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from lab.gateway import PORT, Gateway
+from lab.gateway import PORT, EtcdClient
 from lab.history import History, State
 from lab.installation import PEER_PORT
 from lab.machine import START_LIMIT, Machine
@@ -46,7 +46,7 @@ def plan_flags(world: World) -> list[str]:
 
 
 @contextmanager
-def _serve(world: World) -> Iterator[Gateway]:
+def _serve(world: World) -> Iterator[EtcdClient]:
     url = f"http://{world.spare.machine.address}"
     world.spare.machine.spawn(
         *(LOGS / "trial.log", "etcd", "--name=trial", f"--data-dir={DATA}"),
@@ -54,7 +54,7 @@ def _serve(world: World) -> Iterator[Gateway]:
         *(f"--listen-peer-urls={url}:{PEER_PORT}", "--heartbeat-interval=50"),
         "--election-timeout=250",
     )
-    gateway = Gateway(world.spare.machine.address, None, world.cluster.password)
+    gateway = EtcdClient(world.spare.machine.address, None, world.cluster.password)
     try:
         yield gateway
     finally:
@@ -93,7 +93,12 @@ def describe_leases(
 
 
 def compare(
-    world: World, gateway: Gateway, plan: RestorePlan, history: History, title: str, tags: set[str]
+    world: World,
+    gateway: EtcdClient,
+    plan: RestorePlan,
+    history: History,
+    title: str,
+    tags: set[str],
 ) -> bool:
     """Returns whether the etcd has the keys that the cluster had at the revision of the plan."""
     expected = world.witness.state(history, plan.revision)

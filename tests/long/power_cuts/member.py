@@ -6,7 +6,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from lab import ports
-from lab.gateway import Gateway
+from lab.gateway import EtcdClient
 from lab.process import Process
 from lab.programs import etcd_programs
 from lab.waiting import wait_until
@@ -27,7 +27,7 @@ def client_url() -> str:
 
 
 @contextmanager
-def running(version: str, data_dir: Path, *flags: str) -> Iterator[Gateway]:
+def running(version: str, data_dir: Path, *flags: str) -> Iterator[EtcdClient]:
     """Raises LabError unless etcd serves a linearizable read. Ends etcd with SIGKILL."""
     client_port, peer_port = _ports()
     argv = [
@@ -44,7 +44,7 @@ def running(version: str, data_dir: Path, *flags: str) -> Iterator[Gateway]:
         *flags,
     ]
     process = Process("etcd", argv, data_dir.with_suffix(".log"))
-    client = Gateway("127.0.0.1", None, None, port=client_port)
+    client = EtcdClient("127.0.0.1", None, None, port=client_port)
     process.start()
     try:
         wait_until(client.revision, START_LIMIT, "etcd serves reads", [process], interval=0.02)

@@ -8,7 +8,7 @@ from enum import StrEnum
 from pathlib import Path
 
 from lab import ROOT
-from lab.gateway import ALL_KEYS, EtcdError, Gateway
+from lab.gateway import ALL_KEYS, EtcdError, EtcdClient
 from lab.history import describe_difference
 from lab.process import environment
 from lab.programs import etcd_programs
@@ -134,7 +134,7 @@ def _restore(case: Case, snapshot: Path, data_dir: Path, *flags: str) -> Result:
     return restart(case, data_dir)
 
 
-def _compare(case: Case, client: Gateway) -> Result:
+def _compare(case: Case, client: EtcdClient) -> Result:
     revision = client.revision()
     detail = f"revision {revision} of {case.acknowledged}"
     if not client.call("kv/range", count_only=True, **ALL_KEYS).get("count"):

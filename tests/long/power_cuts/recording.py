@@ -9,7 +9,7 @@ from pathlib import Path
 from random import Random
 
 from lab import aging
-from lab.gateway import LONG_TIMEOUT, Gateway
+from lab.gateway import LONG_TIMEOUT, EtcdClient
 from lab.history import History
 from lab.programs import etcd_programs
 from lab.release import Release
@@ -81,7 +81,7 @@ def _record(version: str, data_dir: Path, random: Random) -> Recording:
     return recording
 
 
-def _play_frame(number: int, client: Gateway, workload: Workload) -> None:
+def _play_frame(number: int, client: EtcdClient, workload: Workload) -> None:
     client.call("maintenance/hash", LONG_TIMEOUT)  # commits the database
     if number == DEFRAGMENT_FRAME:
         client.call("maintenance/defragment", LONG_TIMEOUT)

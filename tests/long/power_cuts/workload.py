@@ -1,25 +1,20 @@
-"""Writes like a Kubernetes API server, and logs what etcd acknowledges."""
+"""Writes like a Kubernetes API server, and logs what etcd acknowledges.
+
+Unlike the witness, it writes in the caller's thread, so the files can be copied between writes.
+"""
 
 from random import Random
 
 from lab.aging import LEASE_SECONDS
-from lab.gateway import LONG_TIMEOUT, Gateway, encode
+from lab.gateway import LONG_TIMEOUT, EtcdClient, encode
 from lab.history import Change, Delete, History, Put
 
 RESOURCES = ("configmaps", "deployments", "leases", "pods", "secrets")
 REVISIONS_KEPT = 30  # by a compaction
 
 
-def _request(change: Change) -> dict[str, object]:
-    key = encode(change.key)
-    if isinstance(change, Put):
-        return {"request_put": {"key": key, "value": encode(change.value), "lease": change.lease}}
-    end = change.key + b"\xff" if change.is_prefix else b""
-    return {"request_delete_range": {"key": key, "range_end": encode(end)}}
-
-
 class Workload:
-    def __init__(self, client: Gateway, history: History, random: Random) -> None:
+    def __init__(self, client: EtcdClient, history: History, random: Random) -> None:
         self._client = client
         self._history = history
         self._random = random
@@ -40,7 +35,7 @@ class Workload:
     def compact(self) -> None:
         revision = self._history.newest - REVISIONS_KEPT
         self._commit([Put(b"compact_rev_key", b"%d" % revision)])
-        self._client.call("kv/compaction", LONG_TIMEOUT, revision=revision, physical=True)
+        self._client.compact(revision)
 
     def _folder(self) -> bytes:
         return (
@@ -91,11 +86,10 @@ class Workload:
         key = encode(changes[0].key)
         old = self._history.state(self._history.newest).get(changes[0].key)
         expected = (old.mod_revision if old else 0) + is_stale
-        answer = self._client.call(
-            "kv/txn",
+        answer = self._client.txn(
+            changes,
             LONG_TIMEOUT,
             compare=[{"key": key, "target": "MOD", "mod_revision": expected}],
-            success=[_request(change) for change in changes],
             failure=[{"request_range": {"key": key}}],
         )
         assert answer.get("succeeded", False) != is_stale, answer
