@@ -77,8 +77,8 @@ def provide(old: OldCluster) -> None:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if old.directory.exists():
             return
-        spaces = ["--net"] + ["--map-root-user"] * (os.geteuid() != 0)
-        argv = ["setpriv", "--pdeathsig=KILL", "unshare", *spaces, sys.executable, "-B"]
+        namespaces = ["--net"] + ["--map-root-user"] * (os.geteuid() != 0)
+        argv = ["setpriv", "--pdeathsig=KILL", "unshare", *namespaces, sys.executable, "-B"]
         script = "import pickle, sys, lab.aging; lab.aging.make(pickle.load(sys.stdin.buffer))"
         done = subprocess.run(
             [*argv, "-c", script],
@@ -146,8 +146,8 @@ def _await(servers: list[_Server], what: str, holds: Callable[[_Server], object]
 def _write(server: _Server, count: int) -> int:
     for number in range(count):
         key = PREFIX + b"%d" % (number % 30)
-        answer = server.call("kv/put", key=encode(key), value=encode(b"value %d" % number))
-    return int(answer["header"]["revision"])
+        response = server.call("kv/put", key=encode(key), value=encode(b"value %d" % number))
+    return int(response["header"]["revision"])
 
 
 def _replace_member(servers: list[_Server], retired: _Server, version: str) -> None:

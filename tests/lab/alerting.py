@@ -48,7 +48,7 @@ class Monitoring:
         self.notifications: list[Notification] = []
         self.other_rules: Path | None = None  # Prometheus evaluates them, but nobody is notified
         self.interval: int | None = None  # seconds; replaces the short intervals of the lab
-        self._told: set[tuple[str, str]] = set()
+        self._notified: set[tuple[str, str]] = set()
         self._speedup = speedup
         self._directory = directory = TOP / "monitoring"
         self._prometheus = Prometheus(directory / "prometheus", directory / "prometheus.yml", 9090)
@@ -117,10 +117,10 @@ class Monitoring:
             for each in message["alerts"]
             if each["status"] == "firing"
         }
-        if new := [labels for key, labels in firing.items() if key not in self._told]:
+        if new := [labels for key, labels in firing.items() if key not in self._notified]:
             self.notifications.append(Notification(time.time(), new))
             print(f"{time.time():.3f} people are notified of", [each["alertname"] for each in new])
-        self._told |= firing.keys()
+        self._notified |= firing.keys()
 
     def query(self, expression: str) -> list[Sample]:
         with self.warden.machine.network():

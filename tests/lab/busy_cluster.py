@@ -14,8 +14,8 @@ Object = dict[str, Any]
 CORE, APPS, GROUP = "/api/v1", "/apis/apps/v1", "/apis/example.com/v1"
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 STORAGE = {"accessModes": ["ReadWriteOnce"]}
-REPORT_LIFE = 4
-BUILD_LIFE = 20
+REPORT_LIFETIME = 4
+BUILD_LIFETIME = 20
 
 
 def make(kind: str, name: str, version: str = "v1", **fields: Any) -> Object:
@@ -76,7 +76,7 @@ class BusyCluster:
             (self._write_report, 0.7),
             (self._replace_pod, 3),
             (self._scale, 300),
-            (self._build, BUILD_LIFE),
+            (self._build, BUILD_LIFETIME),
             (self._provision, 2),
             (self._reconcile, 2),
         ):
@@ -106,7 +106,7 @@ class BusyCluster:
         name = f"report-{next(self._numbers)}"
         self.kube.call("POST", path, make("Report", name, "example.com/v1", due=time.time()))
         for each in self.items(path):
-            if each["due"] < time.time() - REPORT_LIFE:
+            if each["due"] < time.time() - REPORT_LIFETIME:
                 self._delete(path, each)
 
     def _replace_pod(self) -> None:

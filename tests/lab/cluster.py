@@ -8,7 +8,7 @@ from typing import Any
 
 from lab import aging, credentials, sandbox
 from lab.disk import Disk
-from lab.gateway import LONG_TIMEOUT, EtcdError, EtcdClient
+from lab.gateway import LONG_TIMEOUT, EtcdClient, EtcdError
 from lab.installation import FIRST_HOST, Installation
 from lab.installers import INSTALLERS
 from lab.installers.base import Node

@@ -83,7 +83,7 @@ class ControlPlane(ExitStack):
         ):
             server.start()
             self.callback(server.kill)
-            wait_until(lambda asked=question: self.kubectl(*asked), 180, server.name, [server])
+            wait_until(lambda query=question: self.kubectl(*query), 180, server.name, [server])
 
     def kubectl(self, *arguments: str, text: str | None = None) -> str:
         cache = f"--cache-dir={self.config.parent}/cache"
@@ -106,9 +106,9 @@ class ControlPlane(ExitStack):
         link = http.client.HTTPSConnection("127.0.0.1", self._port, timeout=120, context=self._tls)
         with closing(link):
             link.request(method, path, body and json.dumps(body), headers)
-            answer = link.getresponse()
-            text = answer.read().decode()
-        if answer.status >= 300:
+            response = link.getresponse()
+            text = response.read().decode()
+        if response.status >= 300:
             raise LabError(f"{method} {path}: {text[:500]}")
         return json.loads(text)
 

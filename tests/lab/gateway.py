@@ -107,7 +107,7 @@ class EtcdClient:
         return int(self.call("kv/range", key="AA==")["header"]["revision"])
 
     def state(self, revision: int) -> State:
-        answer = self.call("kv/range", LONG_TIMEOUT, revision=revision, **ALL_KEYS)
+        response = self.call("kv/range", LONG_TIMEOUT, revision=revision, **ALL_KEYS)
         return {
             b64decode(pair["key"]): Record(
                 b64decode(pair.get("value", "")),
@@ -116,10 +116,10 @@ class EtcdClient:
                 int(pair["version"]),
                 int(pair.get("lease", 0)),
             )
-            for pair in answer.get("kvs", [])
+            for pair in response.get("kvs", [])
         }
 
-    def lease_life(self, lease: int) -> int:
+    def lease_ttl(self, lease: int) -> int:
         """The lease's granted TTL in seconds, or 0 if it does not exist."""
         return int(self.call("lease/timetolive", LONG_TIMEOUT, ID=lease).get("grantedTTL", 0))
 

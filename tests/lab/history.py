@@ -106,11 +106,11 @@ def describe_difference(expected: State, found: State) -> str | None:
     keys = sorted(key for key in expected | found if expected.get(key) != found.get(key))
     if not keys:
         return None
-    should, has = expected.get(keys[0]), found.get(keys[0])
-    if should and has:
-        names = [name for name in Record._fields if getattr(should, name) != getattr(has, name)]
-        values = [str(getattr(each, names[0]))[:40] for each in (has, should)]
+    wanted, actual = expected.get(keys[0]), found.get(keys[0])
+    if wanted and actual:
+        names = [name for name in Record._fields if getattr(wanted, name) != getattr(actual, name)]
+        values = [str(getattr(each, names[0]))[:40] for each in (actual, wanted)]
         first = f"has the {names[0]} {values[0]} instead of {values[1]}"
     else:
-        first = "is missing" if should else "should not exist"
+        first = "is missing" if wanted else "should not exist"
     return f"{len(keys)} keys differ from the log: {keys[0].decode()} {first}"

@@ -284,16 +284,16 @@ class Cluster:
             )
         )  # fmt: skip
         # Of systemd and of swap, among others; what matters shows itself.
-        careless = "--ignore-preflight-errors=all"
+        ignore_preflight = "--ignore-preflight-errors=all"
         first.must("kubeadm", "init", f"--config={config}", "--skip-phases=addon", "--upload-certs",
-                   careless, limit=300)  # fmt: skip
+                   ignore_preflight, limit=300)  # fmt: skip
         join = first.must("kubeadm", "token", "create", "--print-join-command").split()
         for machine in others:
-            machine.must(*join, "--control-plane", f"--certificate-key={key}", careless,
+            machine.must(*join, "--control-plane", f"--certificate-key={key}", ignore_preflight,
                          f"--apiserver-advertise-address={machine.address}",
                          f"--patches={PATCHES}", limit=300)  # fmt: skip
         for machine in self.machines[self._size :]:
-            machine.must(*join, careless, limit=300)
+            machine.must(*join, ignore_preflight, limit=300)
         wait_until(self.is_ready, 120, "every node is ready")
 
     def _create_node(self, number: int, address: str = "") -> Machine:

@@ -22,7 +22,7 @@ PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 ENVIRONMENT = {"PATH": PATH, "HOME": "/root", "LANG": "C.UTF-8", "ETCDCTL_API": "3"}
 # Options for sanitizers and for the Go runtime reach the programs; nothing else does.
 PASSED_ON = ("ASAN_OPTIONS", "LSAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS", "GOMAXPROCS", "GOGC")
-SPACES = ("--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup", "--root", "--wd")
+NAMESPACE_FLAGS = ("--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup", "--root", "--wd")
 CLONE_NEWNET = 0x40000000
 
 Argv = Sequence[str | Path]
@@ -144,7 +144,7 @@ class Machine:
     def command(self, *argv: str | Path) -> list[str]:
         """The words that run a program of the machine there."""
         variables = [f"{name}={value}" for name, value in self.environment.items()]
-        enter = ["nsenter", f"--target={self.pid}", *SPACES, "--", "env", "-i", *variables]
+        enter = ["nsenter", f"--target={self.pid}", *NAMESPACE_FLAGS, "--", "env", "-i", *variables]
         return [*enter, *map(str, argv)]
 
     def in_network(self, *argv: str | Path) -> list[str]:
@@ -154,8 +154,8 @@ class Machine:
     @contextmanager
     def network(self) -> Iterator[None]:
         """The sockets that this thread opens meanwhile belong to the network of the machine."""
-        with open("/proc/thread-self/ns/net") as own, open(f"/proc/{self.pid}/ns/net") as its:
-            _enter_network(its.fileno())
+        with open("/proc/thread-self/ns/net") as own, open(f"/proc/{self.pid}/ns/net") as target:
+            _enter_network(target.fileno())
             try:
                 yield
             finally:
@@ -172,8 +172,8 @@ class Machine:
         """Returns the output, and raises LabError if the command fails."""
         result = self.run(*argv, text=text, limit=limit)
         if result.code != 0:
-            said = (result.out + result.err)[-2000:]
-            raise LabError(f"{argv[0]} failed on {self.name} with exit code {result.code}: {said}")
+            tail = (result.out + result.err)[-2000:]
+            raise LabError(f"{argv[0]} failed on {self.name} with exit code {result.code}: {tail}")
         return result.out
 
     def out(self, *argv: str | Path) -> str:
@@ -217,8 +217,8 @@ class Machine:
     def kill(self, program: str, *arguments: str) -> None:
         if pid := self.find(program, *arguments):
             send(pid, signal.SIGKILL)
-            gone = Path(f"/proc/{pid}")
-            wait_until(lambda: not gone.exists(), START_LIMIT, f"{program} on {self.name} ends")
+            proc = Path(f"/proc/{pid}")
+            wait_until(lambda: not proc.exists(), START_LIMIT, f"{program} on {self.name} ends")
 
     def set_online(self, is_online: bool) -> None:
         self.must("ip", "link", "set", "eth0", "up" if is_online else "down")

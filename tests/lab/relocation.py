@@ -57,20 +57,20 @@ def make_old(cluster: EtcdCluster) -> bool:
 
 @functools.cache
 def _can_make(version: str) -> bool:
-    reason = _obstacle(version)
+    reason = _find_skip_reason(version)
     if reason:
         print(f"warning: the clusters of etcd {version} are young: {reason}", file=sys.stderr)
     return not reason
 
 
-def _obstacle(version: str) -> str | None:
-    founder = aging.VERSION_BEFORE.get(".".join(version.split(".")[:2]), version)
-    for each in (founder, version):
+def _find_skip_reason(version: str) -> str | None:
+    initial_version = aging.VERSION_BEFORE.get(".".join(version.split(".")[:2]), version)
+    for each in (initial_version, version):
         exists = etcd_programs(each)["etcd"].exists()
         if not exists or (each == "3.4" and not INSTALLED.version.startswith("3.4.")):
             return f"making old data needs etcd {each}"
-    spaces = ["--net"] + ["--map-root-user"] * (os.geteuid() != 0)
-    probe = ["unshare", *spaces, "ip", "link", "set", "lo", "up"]
+    namespaces = ["--net"] + ["--map-root-user"] * (os.geteuid() != 0)
+    probe = ["unshare", *namespaces, "ip", "link", "set", "lo", "up"]
     done = subprocess.run(probe, capture_output=True, text=True, check=False)
     if done.returncode != 0:
         return f"making old data needs a network namespace ({done.stderr.strip()})"

@@ -151,10 +151,12 @@ class Warden:
 
     def _get(self, path: str) -> Response:
         with self.machine.network():
-            answer = request(f"http://{ADDRESS}{path}", timeout=PAGE_LIMIT)
-        if answer.status != 200:
-            raise LabError(f"{path} of {self.name} answers {answer.status}: {answer.text[:200]}")
-        return answer
+            response = request(f"http://{ADDRESS}{path}", timeout=PAGE_LIMIT)
+        if response.status != 200:
+            raise LabError(
+                f"{path} of {self.name} answers {response.status}: {response.text[:200]}"
+            )
+        return response
 
     def page(self) -> Any:
         """The JSON of the status page for the cluster."""

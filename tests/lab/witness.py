@@ -8,13 +8,13 @@ from random import Random
 
 from lab.attempts import NOTICE_TIME, Attempt, was_blocked, was_writable
 from lab.cluster import Cluster, Member
-from lab.gateway import TIMEOUT, EtcdError, EtcdClient
+from lab.gateway import TIMEOUT, EtcdClient, EtcdError
 from lab.history import Acknowledgement, Change, Delete, History, Put, State, describe_difference
 from lab.sandbox import LOGS
 from lab.waiting import LabError, wait_until
 
 WRITES_PER_SECOND = 5  # of all members together
-SHORT_LIFE, LONG_LIFE = 5, 30 * 86400
+SHORT_TTL, LONG_TTL = 5, 30 * 86400
 STEADY_TIME = 3.0
 LIMIT = 60
 # The witness keeps changing the keys with these prefixes.
@@ -31,11 +31,11 @@ def describe_restored(gateway: EtcdClient, expected: State, revision: int) -> st
         if "has been compacted" not in str(error):
             raise
     # The restore has raised the revision, so only the present can be read.
-    lasting = [
+    durable = [
         {key: record for key, record in state.items() if not key.startswith(b"/short/")}
         for state in (expected, gateway.state(0))
     ]
-    return describe_difference(*lasting)
+    return describe_difference(*durable)
 
 
 class Witness:
@@ -48,7 +48,7 @@ class Witness:
         self.attempts: dict[Member, list[Attempt]] = {member: [] for member in cluster.members}
         self._gateways = {member: member.connect() for member in cluster.members}
         self._sent: list[Sequence[Change]] = []  # the transactions, also those without an answer
-        self._turns = {each: threading.Lock() for each in [*cluster.members, None]}
+        self._locks = {each: threading.Lock() for each in [*cluster.members, None]}
         self._log = (LOGS / "witness.log").open("a", buffering=1)
 
     def start(self) -> None:
@@ -57,7 +57,7 @@ class Witness:
         state = gateway.state(revision)
         self.histories = [History(base=revision, origin=revision, origin_state=state)]
         leased = {record.lease for record in state.values()} - {0}
-        self.leases = {lease: gateway.lease_life(lease) for lease in leased}
+        self.leases = {lease: gateway.lease_ttl(lease) for lease in leased}
         self.write(gateway, [LEDGER])
         for member in self._cluster.members:
             threading.Thread(target=self._keep_writing, args=[member], daemon=True).start()
@@ -76,14 +76,14 @@ class Witness:
         """Writes one revision: a single put as it is, and everything else as a transaction."""
         sent = time.time()
         if len(changes) == 1 and isinstance(changes[0], Put):
-            answer = gateway.put(changes[0], timeout)
+            response = gateway.put(changes[0], timeout)
         else:
             self._sent.append(changes)
-            answer = gateway.txn(changes, timeout)
-            results = [each.get("response_delete_range") for each in answer["responses"]]
+            response = gateway.txn(changes, timeout)
+            results = [each.get("response_delete_range") for each in response["responses"]]
             if all(each is not None and "deleted" not in each for each in results):
                 return  # nothing was deleted, so there is no new revision
-        done = Acknowledgement(int(answer["header"]["revision"]), sent, time.time())
+        done = Acknowledgement(int(response["header"]["revision"]), sent, time.time())
         self.history.acknowledge(done, changes)
         first = f"{type(changes[0]).__name__} {changes[0].key.decode()}"
         self._log.write(
@@ -99,7 +99,7 @@ class Witness:
         random = Random(f"{self._seed}/{member.name}")
         gateway = self._gateways[member]
         while True:
-            with self._turns[member]:
+            with self._locks[member]:
                 sent, error = time.time(), None
                 try:
                     self.write(gateway, [self._random_put(random)])
@@ -123,9 +123,9 @@ class Witness:
             pair = [Put(b"/pair/%d/%d" % (number % 5, side), b"%d" % number) for side in (0, 1)]
             self.write(gateway, [*pair, deleted])
         elif chance < 0.14:
-            self.write_with_lease(gateway, b"/short/%d" % number, SHORT_LIFE)
+            self.write_with_lease(gateway, b"/short/%d" % number, SHORT_TTL)
         elif chance < 0.16:
-            self.write_with_lease(gateway, b"/long/%d" % number, LONG_LIFE)
+            self.write_with_lease(gateway, b"/long/%d" % number, LONG_TTL)
         elif chance < 0.165:
             self.write(gateway, [Put(b"/large/%d" % (number % 2), random.randbytes(200_000))])
 
@@ -137,7 +137,7 @@ class Witness:
         while True:
             history, newest = self.history, self.history.newest
             time.sleep(2)  # most gaps are writes whose answers are on their way
-            with self._turns[None], suppress(EtcdError):
+            with self._locks[None], suppress(EtcdError):
                 if history is self.history:
                     # Leases also expire while no write succeeds.
                     self._fill_gaps(
@@ -169,8 +169,8 @@ class Witness:
         def last_success(member: Member) -> float:
             return max((each.ended for each in self.attempts[member] if not each.error), default=0)
 
-        whole = [member for member in self.attempts if not member.is_damaged]
-        return max(whole, key=last_success).connect()
+        undamaged = [member for member in self.attempts if not member.is_damaged]
+        return max(undamaged, key=last_success).connect()
 
     def compact(self) -> None:
         revision = self.history.newest
@@ -186,8 +186,8 @@ class Witness:
     def paused(self) -> Iterator[None]:
         """Stops the writes for a restore of the cluster. Call `fork` before they continue."""
         with ExitStack() as stack:
-            for turn in self._turns.values():
-                stack.enter_context(turn)
+            for lock in self._locks.values():
+                stack.enter_context(lock)
             with suppress(EtcdError):
                 self._fill_gaps(self.connect().revision())
             yield
@@ -230,18 +230,18 @@ class Witness:
     def settle(self, since: float) -> set[Member]:
         """Waits until each member takes all writes or none. Returns those that take all."""
 
-        def is_working(log: list[Attempt]) -> bool:
+        def is_writable(log: list[Attempt]) -> bool:
             first = log[-1].sent - STEADY_TIME
             return first >= since and was_writable(log, first, log[-1].sent)
 
         def is_steady() -> bool:
-            working = {each for each, log in self.attempts.items() if is_working(log)}
-            return working | self.blocked_lately() == set(self.attempts)
+            writable = {each for each, log in self.attempts.items() if is_writable(log)}
+            return writable | self.blocked_lately() == set(self.attempts)
 
         self._await_attempts(since)
         with suppress(LabError):  # a member can alternate for as long as a fault lasts
             wait_until(is_steady, 2 * NOTICE_TIME, "the members are steady")
-        return {each for each, log in self.attempts.items() if is_working(log)}
+        return {each for each, log in self.attempts.items() if is_writable(log)}
 
     def is_writing(self) -> bool:
         """Whether a write has succeeded in the last seconds."""

@@ -28,7 +28,7 @@ class Event:
 
     tags: set[str]
     begins: float
-    has_begun: float = 0  # some faults need time to begin
+    active_since: float = 0  # some faults need time to begin
     ends: float = math.inf
 
 
@@ -92,7 +92,7 @@ class World:
 
     def settle(self) -> set[Member]:
         """Waits for the effect of the newest event. Returns the members that take writes."""
-        times = [each.has_begun if each.ends == math.inf else each.ends for each in self.events]
+        times = [each.active_since if each.ends == math.inf else each.ends for each in self.events]
         return self.witness.settle(max(times, default=0))
 
     def record(self, *tags: str) -> Event:

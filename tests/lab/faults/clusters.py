@@ -7,7 +7,7 @@ from random import Random
 from typing import Self
 
 from lab.faults.base import EVERYTHING, Fault
-from lab.faults.services import set_back
+from lab.faults.services import roll_back
 from lab.faults.tools import await_revisions, take_image
 from lab.gateway import LONG_TIMEOUT, EtcdError
 from lab.history import Delete, History, Put
@@ -102,7 +102,7 @@ class ClusterSetBack(HistoryFault):
         await_revisions(world, 130)  # the destination gets segments that will be abandoned
         with witness.paused(), world.lasting("cluster-restored"):
             for warden in wardens:
-                set_back(warden, images[warden])
+                roll_back(warden, images[warden])
             cluster.kill()
             for member in cluster.members:
                 member.put_data(images[member])

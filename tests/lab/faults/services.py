@@ -67,7 +67,7 @@ class WardenLost(WardenFault):
             warden.start()
 
 
-def set_back(warden: Warden, image: Path) -> None:
+def roll_back(warden: Warden, image: Path) -> None:
     """Leaves the daemon stopped."""
     warden.kill()
     shutil.rmtree(warden.directory)
@@ -84,7 +84,7 @@ class WardenSetBack(WardenFault):
         warden = world.wardens[self.warden]
         image = take_image(warden)
         time.sleep(15)  # the destination gets segments that the image lacks
-        set_back(warden, image)
+        roll_back(warden, image)
         warden.start()
         yield
 

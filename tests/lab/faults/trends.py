@@ -109,9 +109,11 @@ def pages_are_free(world: World) -> Iterator[None]:
 def leader_loses_elections(world: World) -> Iterator[None]:
     first, second, third = world.ranks
     leader = first
-    for heir in (second, first, third, first, second):
-        leader.connect().call("maintenance/transfer-leadership", LONG_TIMEOUT, targetID=heir.id)
-        leader = heir
+    for transferee in (second, first, third, first, second):
+        leader.connect().call(
+            "maintenance/transfer-leadership", LONG_TIMEOUT, targetID=transferee.id
+        )
+        leader = transferee
         world.wardens[0].metrics()
     yield
 

@@ -38,7 +38,7 @@ class Installer:
     is_distribution = False  # it manages etcd itself, so etcd-warden must not edit or start it
     is_local_only = False  # etcd takes clients only on 127.0.0.1
     hides_metrics = False  # by default, only its own machine can read the page of a member
-    has_program = True  # etcd is a program of its own, which a drill can start
+    has_etcd_binary = True  # etcd is a program of its own, which a drill can start
 
     def client_url(self, machine: Machine, tls: bool) -> str:
         """The advertised URL."""

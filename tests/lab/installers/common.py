@@ -47,7 +47,7 @@ def is_at_least(node: Node, minor: int) -> bool:
     return int(node.version.split(".")[1]) >= minor
 
 
-def spelled(node: Node, name: str, value: str) -> tuple[str, str]:
+def flag_for_version(node: Node, name: str, value: str) -> tuple[str, str]:
     """The flag as the etcd of this member knows it."""
     plain = name.removeprefix("experimental-")
     if plain not in ONCE_EXPERIMENTAL:
@@ -135,7 +135,9 @@ class Tabular(Installer):
         if not self.names_defaults:
             flags = {name: value for name, value in flags.items() if DEFAULTS.get(name) != value}
         flags |= {**self.fixed_flags, **self.own_flags(node), **node.flags}
-        return dict(spelled(node, name, value) for name, value in flags.items() if value != "")
+        return dict(
+            flag_for_version(node, name, value) for name, value in flags.items() if value != ""
+        )
 
     def start(self, machine: Machine) -> None:
         if not machine.path(self.data_dir).exists():

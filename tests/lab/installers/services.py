@@ -23,7 +23,7 @@ from lab.installers.common import (
 )
 from lab.sandbox import BIN, TOP
 
-LOCAL_PROGRAMS = {name: f"/usr/local/bin/{name}" for name in ("etcd", "etcdctl", "etcdutl")}
+LOCAL_BINARIES = {name: f"/usr/local/bin/{name}" for name in ("etcd", "etcdctl", "etcdutl")}
 
 
 def address_first(installer: Tabular, node: Node) -> Flags:
@@ -112,7 +112,7 @@ class Archive(Service):
     name = "archive"
     user = pki_owner = "root"
     data_dir = Path("/var/lib/etcd")
-    programs = LOCAL_PROGRAMS
+    programs = LOCAL_BINARIES
     pki = "/etc/etcd"
     certificates = {("ca.pem",): CA, ("kubernetes.pem", "kubernetes-key.pem"): SERVER}
     client_tls = peer_tls = ("ca.pem", "kubernetes.pem", "kubernetes-key.pem")
@@ -143,7 +143,7 @@ class Kubespray(Service):
     tls = (True,)
     allows_auth = False
     data_dir = Path("/var/lib/etcd")
-    programs = LOCAL_PROGRAMS
+    programs = LOCAL_BINARIES
     pki = "/etc/ssl/etcd/ssl"
     pki_mode = 0o700
     certificates = {
@@ -189,7 +189,7 @@ class Autobase(Service):
     name = "autobase"
     versions = ("3.5", "3.6")
     data_dir = Path("/var/lib/etcd")
-    programs = {name: LOCAL_PROGRAMS[name] for name in ("etcd", "etcdctl")}
+    programs = {name: LOCAL_BINARIES[name] for name in ("etcd", "etcdctl")}
     pki = "/etc/etcd/tls"
     certificates = {("ca.crt",): CA, ("server.crt", "server.key"): SERVER}
     fixed_flags = {

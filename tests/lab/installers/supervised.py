@@ -57,7 +57,7 @@ class Supervised(Tabular):
     is_distribution = True
     names_defaults = False
 
-    def write_program(self, machine: Machine, command: str, script: str) -> None:
+    def write_wrapper(self, machine: Machine, command: str, script: str) -> None:
         """The real program is no script. So this one is bash, and its argument is the script."""
         program = f"/usr/local/bin/{self.name}"
         machine.write(BUILT_IN / command, script)
@@ -98,7 +98,7 @@ class K0s(Supervised):
         become = ["setpriv", "--reuid=etcd", "--regid=etcd", "--clear-groups"]
         command = shlex.join([*become, self.server, *as_arguments(self.flags(node))])
         script = f"{command} &\ntrap 'kill $!; wait' TERM\nwait\n"
-        self.write_program(node.machine, "controller", script)
+        self.write_wrapper(node.machine, "controller", script)
 
     def kill(self, machine: Machine) -> None:
         super().kill(machine)
@@ -154,7 +154,7 @@ class K3s(Rancher):
     """K3s has etcd in its own process. Here a plain etcd has the name and the title of K3s."""
 
     name = unit = "k3s"
-    has_program = False
+    has_etcd_binary = False
     data_dir = Path("/var/lib/rancher/k3s/server/db/etcd")
     server = "/var/lib/rancher/k3s/data/current/bin/k3s-server"
     pki = "/var/lib/rancher/k3s/server/tls/etcd"
@@ -167,7 +167,7 @@ class K3s(Rancher):
     def configure(self, node: Node) -> None:
         self.write_settings(node)
         server = f'ETCD_CONFIG_FILE={self.data_dir}/config exec -a "k3s server" {self.server}'
-        self.write_program(node.machine, "server", f"{self.copy_settings()}\n{server}\n")
+        self.write_wrapper(node.machine, "server", f"{self.copy_settings()}\n{server}\n")
 
     def pid(self, machine: Machine) -> int | None:
         return machine.find("k3s server")
@@ -197,7 +197,7 @@ class Rke2(Rancher, StaticPod):
         volumes = {"dir0": (str(self.data_dir),) * 2, "dir1": (self.pki,) * 2}
         self.write_pod(node.machine, container, volumes, {})
         kubelet = f"exec {BIN}/kubelet --unit={self.unit} --pod-manifest-path={self.manifests}"
-        self.write_program(node.machine, "server", f"{self.copy_settings()}\n{kubelet}\n")
+        self.write_wrapper(node.machine, "server", f"{self.copy_settings()}\n{kubelet}\n")
 
     def start(self, machine: Machine) -> None:
         machine.shell(self.copy_settings())  # the service may still run

@@ -20,11 +20,13 @@ def run(lab: Laboratory) -> list[Row]:
     stock = [subject.stock_status(file) for file in (before, after)]
     stock.append(Timed("openssl", ["openssl", "dgst", "-sha256", str(before), str(after)]))
     ours()  # The files are in memory from now on.
-    mine, theirs = interleave(2 if lab.short else 9, ours, lambda: sum(each() for each in stock))
-    share = ratio(mine, theirs)
+    our_times, theirs = interleave(
+        2 if lab.short else 9, ours, lambda: sum(each() for each in stock)
+    )
+    share = ratio(our_times, theirs)
     return [
         Row("diff", f"two snapshots of {subject.size}, against snapshot status and SHA-256",
-            f"{mine.p50:.2f} s", f"{theirs.p50:.2f} s", f"{share:.2f}", f"<= {RATIO_MAX:g}",
+            f"{our_times.p50:.2f} s", f"{theirs.p50:.2f} s", f"{share:.2f}", f"<= {RATIO_MAX:g}",
             share <= RATIO_MAX),
         Row("diff", "peak memory", f"{ours.peak_bytes / MEGABYTE:.0f} MB"),
     ]  # fmt: skip

@@ -68,12 +68,12 @@ def _measure(lab: Laboratory, server: S3) -> list[Row]:
     ours = Timed("etcd-warden", [*env, str(BINARY), "restore", "plan", "latest", *flags], clear)
     bare = pipeline("rclone and zstd", '>"$2"')
     hashed = pipeline("rclone, zstd and openssl", '| tee "$2" | openssl dgst -sha256')
-    mine, bare_times, hashed_times = interleave(2 if lab.short else 5, ours, bare, hashed)
-    share, peak = ratio(mine, hashed_times), ours.peak_bytes / MEGABYTE
+    our_times, bare_times, hashed_times = interleave(2 if lab.short else 5, ours, bare, hashed)
+    share, peak = ratio(our_times, hashed_times), ours.peak_bytes / MEGABYTE
     return [
         Row("fetch", f"{size}, verified, against rclone cat, zstd -d and a write",
-            _seconds(mine), _seconds(bare_times), f"{ratio(mine, bare_times):.2f}"),
-        Row("fetch", "against the same with a SHA-256 of the file", _seconds(mine),
+            _seconds(our_times), _seconds(bare_times), f"{ratio(our_times, bare_times):.2f}"),
+        Row("fetch", "against the same with a SHA-256 of the file", _seconds(our_times),
             _seconds(hashed_times), f"{share:.2f}", f"<= {RATIO_MAX:g}", share <= RATIO_MAX),
         Row("fetch", "peak memory, without rclone", f"{peak:.0f} MB", "", "", f"<= {MEMORY_MB} MB",
             peak <= MEMORY_MB),

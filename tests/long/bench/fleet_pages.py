@@ -21,7 +21,7 @@ def member_id(index: int) -> str:
     return f"{number ^ number >> 33:x}"
 
 
-async def answer(
+async def respond(
     page: bytes, index: int, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
 ) -> None:
     first = index - index % PER_CLUSTER
@@ -37,7 +37,7 @@ async def answer(
 async def main(file: str, *ports: str) -> None:
     page = re.sub(rb"(?m)^etcd_server_id.*\n", b"", Path(file).read_bytes())
     for index, port in enumerate(ports):
-        await asyncio.start_server(partial(answer, page, index), "127.0.0.2", int(port))
+        await asyncio.start_server(partial(respond, page, index), "127.0.0.2", int(port))
     print("ready", flush=True)
     await asyncio.to_thread(sys.stdin.read)
 

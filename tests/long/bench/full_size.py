@@ -62,14 +62,14 @@ class Usage:
     shell: int = 0
     disk: int = 0
     passed: bool = True
-    remark: str = ""
+    note: str = ""
 
     def __str__(self) -> str:
         figures = (
             f"{self.seconds:.0f} s, CPU {self.cpu_seconds:.0f} s; MB: daemon {self.daemon // MB}, "
             f"pod {self.pod // MB}, command {self.shell // MB}, disk {self.disk // MB}"
         )
-        return "; ".join(filter(None, [figures, self.remark]))
+        return "; ".join(filter(None, [figures, self.note]))
 
 
 def _sample(job: Job, usage: Usage, stop: threading.Event) -> None:
@@ -98,14 +98,14 @@ def _measure(job: Job, step: Callable[[Job], str | None]) -> Usage:
     job.deadline = began + 180 + job.database.size / (2 * MB)
     sampler.start()
     try:
-        usage.remark = step(job) or ""
+        usage.note = step(job) or ""
     except HostFullError:
         raise
     except Exception as error:  # one run should show every failure
         if step is Job.install:
             raise
         traceback.print_exc()
-        usage.passed, usage.remark = False, (str(error) or repr(error)).splitlines()[0]
+        usage.passed, usage.note = False, (str(error) or repr(error)).splitlines()[0]
     finally:
         stop.set()
         sampler.join()

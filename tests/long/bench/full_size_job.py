@@ -176,8 +176,8 @@ class Job:
         finally:
             self.shell.limit_memory(MEMORY_LIMIT)
         report = self._last_drill()
-        is_right = report["failed_step"] == failed_step if failed_step else report["succeeded"]
-        expect(is_right, f"the drill ended with: {report['failed_step']}: {report['error']}")
+        is_correct = report["failed_step"] == failed_step if failed_step else report["succeeded"]
+        expect(is_correct, f"the drill ended with: {report['failed_step']}: {report['error']}")
 
     def refuse_drills(self) -> None:
         if self._last_drill()["failed_step"] != "memory":
@@ -206,9 +206,9 @@ class Job:
         done = run_on_terminal([*launcher, *save, file], self._check_limits)
         seconds = time.monotonic() - began
         expect(done.code == 0, f"etcdctl exited with {done.code}: {done.text[-200:]}")
-        remark = self._describe_transfer(file.stat().st_size, seconds, read)
+        note = self._describe_transfer(file.stat().st_size, seconds, read)
         file.unlink()
-        return remark
+        return note
 
     def _describe_transfer(self, size: int, seconds: float, read_before: int) -> str:
         read = disk_bytes_read(self.database.member.pid) - read_before

@@ -87,8 +87,8 @@ def measure_scrape(lab: Laboratory) -> Outcome:
 
 
 def measure_fleet(lab: Laboratory) -> Outcome:
-    size, turns = (100, 5) if lab.short else (1000, 40)
-    ours, theirs, peak = fleet.time_calls(lab, size, turns)
+    size, rounds = (100, 5) if lab.short else (1000, 40)
+    ours, theirs, peak = fleet.time_calls(lab, size, rounds)
     workload = f"{size:,} simulated members in {size // PER_CLUSTER} clusters, without TLS"
     result = Result("Fleet scrape", workload, duration(ours) + memory(peak), "bare gRPC calls")
     return compare(result, ours, theirs, FLEET_MAX)

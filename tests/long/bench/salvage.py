@@ -42,15 +42,15 @@ def _measure(lab: Laboratory, subject: Subject, revision: int, base: str, *flags
     restore = [str(BINARY), "snapshot", "restore", str(subject.theirs), f"--data-dir={restored}"]
     plain = Timed("restore", restore, lambda: shutil.rmtree(restored, ignore_errors=True))
 
-    mine, theirs = interleave(1 if lab.short else 3, ours, plain)
+    our_times, theirs = interleave(1 if lab.short else 3, ours, plain)
     if (found := SnapshotStatus.of(subject.ours, release).revision) != revision:
         raise LabError(f"the salvaged snapshot has revision {found} instead of {revision}")
-    share, peak = ratio(mine, theirs), ours.peak_bytes / MEGABYTE
+    share, peak = ratio(our_times, theirs), ours.peak_bytes / MEGABYTE
     return [
         Row(
             "salvage",
             f"{subject.size} from {base}, against snapshot restore",
-            f"{mine.p50:.1f} s",
+            f"{our_times.p50:.1f} s",
             f"{theirs.p50:.1f} s",
             f"{share:.2f}",
             f"<= {RATIO_MAX}",

@@ -27,7 +27,7 @@ from lab.sandbox import TOP
 from lab.service import Warden, format_time
 from lab.terminal import Terminal
 from lab.waiting import LabError, wait_until
-from lab.witness import LIMIT, LONG_LIFE
+from lab.witness import LIMIT, LONG_TTL
 from lab.world import World
 from long.campaign.command_claims import difference_from_log
 from long.campaign.restore_claims import (
@@ -279,9 +279,9 @@ class RestoreKeys(Action):
         except LabError as error:
             raise NotCheckedError(error) from error
         values = {state[key].value.decode() if key in state else "missing" for key in keys}
-        is_told = not self.at_time and re.search(r"\barchive\b", result.out + result.err)
-        is_right = values == {"new"} or (values == {"old"} and is_told)
-        self.judge(world, None if is_right else f"the values are {sorted(values)} instead of new")
+        is_disclosed = not self.at_time and re.search(r"\barchive\b", result.out + result.err)
+        is_correct = values == {"new"} or (values == {"old"} and is_disclosed)
+        self.judge(world, None if is_correct else f"the values are {sorted(values)} instead of new")
 
 
 @dataclass(frozen=True)
@@ -429,7 +429,7 @@ class ManyLeases(Load):
         gateway = world.witness.connect()
         end = time.monotonic() + 20  # a slow disk would make the step last for minutes
         for number in itertools.takewhile(lambda _: time.monotonic() < end, range(400)):
-            world.witness.write_with_lease(gateway, b"/many/%d" % number, LONG_LIFE)
+            world.witness.write_with_lease(gateway, b"/many/%d" % number, LONG_TTL)
 
 
 @dataclass(frozen=True)

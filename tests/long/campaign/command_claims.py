@@ -19,8 +19,8 @@ from lab.waiting import LabError, wait_until
 from lab.witness import BUSY_PREFIXES, LIMIT
 from lab.world import World
 
-Words = Sequence[str | Path]
-ANSWER_LIMIT = 45
+Arguments = Sequence[str | Path]
+RESPONSE_LIMIT = 45
 # These commands only report, so they are right to fail for as long as a fault lasts.
 REPORTS = ("status", "doctor", "health", "backup verify", "backup ranges", "keys history")
 # The witness cannot follow these commands, or they take minutes. Only their preview is typed.
@@ -30,13 +30,13 @@ PROMISES = ("way",)
 LOCK_PREFIX = b"/etcd-warden/"
 
 
-def name_of(words: Words) -> list[str]:
+def name_of(words: Arguments) -> list[str]:
     """The words before the first flag or path. Names of members do not disturb --help."""
     plain = [re.fullmatch(r"[a-z][a-z0-9]*", str(each)) is not None for each in words]
     return [str(each) for each in words[: [*plain, False].index(False)]]
 
 
-def is_usage_error(words: Words, result: Result) -> bool:
+def is_usage_error(words: Arguments, result: Result) -> bool:
     """Exit code 2 is not enough, because a missing configuration has it too."""
     # The error for a command that only etcdctl has names it instead of pointing to --help.
     names = (f": {' '.join(name_of(words)[:count])}\n" for count in (1, 2))
@@ -115,7 +115,7 @@ def _list_changes(before: Any, after: Any) -> str:
 class Preview:
     """Types a command with --dry-run if it has this flag, and judges that nothing changes."""
 
-    def __init__(self, world: World, terminal: Terminal, words: Words, is_steady: bool) -> None:
+    def __init__(self, world: World, terminal: Terminal, words: Arguments, is_steady: bool) -> None:
         """Unless the world `is_steady`, its faults can change the answer from run to run."""
         self._world = world
         self._is_steady = is_steady
@@ -153,7 +153,7 @@ def find_advice(text: str) -> list[list[str]]:
     return [shlex.split(each) for each in dict.fromkeys(usable)]
 
 
-def describe_dead_end(words: Words, result: Result) -> str | None:
+def describe_dead_end(words: Arguments, result: Result) -> str | None:
     command = " ".join(map(str, words))
     if result.code < 0:
         return f"`{command}` gives no answer"
@@ -181,18 +181,18 @@ def follow_advice(world: World, terminal: Terminal, text: str, is_steady: bool) 
         if command.startswith(PREVIEWED) and has_flag("--dry-run", *name_of(words)):
             more = ["--dry-run"] * ("--dry-run" not in words)
         is_report = command.startswith(REPORTS) or "--dry-run" in (*words, *more)
-        working = set() if is_report else world.settle()
-        result = own.run(*words, *more, limit=ANSWER_LIMIT * (1 if is_report else 4))
+        writable = set() if is_report else world.settle()
+        result = own.run(*words, *more, limit=RESPONSE_LIMIT * (1 if is_report else 4))
         world.report.judge("advice", describe_dead_end(words, result), world.tags())
         if not is_report:
             has_helped |= result.code == 0
             with world.checking(f"harm by `{command}`"):
-                check_no_harm(world, f"`{command}`", working, not is_steady)
+                check_no_harm(world, f"`{command}`", writable, not is_steady)
     return has_helped
 
 
 def check_refusal(
-    world: World, terminal: Terminal, words: Words, refusal: Result, is_steady: bool
+    world: World, terminal: Terminal, words: Arguments, refusal: Result, is_steady: bool
 ) -> None:
     """After the remedy that a refusal names, the command must not meet the same refusal."""
     if follow_advice(world, terminal, refusal.err, is_steady) and is_steady:
@@ -210,18 +210,18 @@ def difference_from_log(world: World, member: Member) -> list[str | None]:
     return [describe_difference(world.witness.state(history, revision), found)]
 
 
-def check_no_harm(world: World, action: object, working: set[Member], is_erratic: bool) -> None:
+def check_no_harm(world: World, action: object, writable: set[Member], is_erratic: bool) -> None:
     """The members that worked before the command still work, and have every write of the log."""
-    if not working:
+    if not writable:
         raise NotCheckedError("no member took writes before the command")
-    failing = world.witness.await_writes(working, 10 if is_erratic else LIMIT)
+    failing = world.witness.await_writes(writable, 10 if is_erratic else LIMIT)
     if failing and is_erratic:
         raise NotCheckedError("writes fail, which the faults of the step can cause by themselves")
     evidence = None
     if failing:
         evidence = f"after {action}, writes fail through {sorted(failing, key=str)}"
-    elif whole := [each for each in working if not each.is_damaged]:
-        member = min(whole, key=str)
+    elif undamaged := [each for each in writable if not each.is_damaged]:
+        member = min(undamaged, key=str)
         try:
             difference = wait_until(
                 lambda: difference_from_log(world, member), LIMIT, "etcd answers"

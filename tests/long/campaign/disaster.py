@@ -35,12 +35,12 @@ class Disaster(Scenario):
     is_archive_behind: bool = False  # the daemon has ended some writes before the disaster
     is_deletion: bool = False  # keys are deleted by mistake, and the operator gives a time
     kills_after: tuple[float, ...] = ()  # each kills one run, so many seconds after its start
-    changes_machine: bool = False  # the run after a kill is on the machine of a member
+    resumes_on_other_host: bool = False  # the run after a kill is on the machine of a member
     is_installed: bool = True  # the machine of every member has etcd-warden
     undoes: bool = False
     cleans_up: bool = False  # the old data is deleted as the manual says, and then comes an undo
     tries_other_commands: bool = False  # afterwards
-    has_return: bool = False  # machines that were declared gone come back afterwards
+    lost_hosts_return: bool = False  # machines that were declared gone come back afterwards
     name: str = ""  # of a fixed disaster
 
     @classmethod
@@ -63,10 +63,10 @@ class Disaster(Scenario):
             is_archive_behind=random.random() < 0.3,
             is_deletion=random.random() < 0.15,
             kills_after=tuple(round(random.uniform(0.3, 9), 1) for _ in range(kills)),
-            changes_machine=random.random() < 0.3,
+            resumes_on_other_host=random.random() < 0.3,
             is_installed=random.random() < 0.8,
             cleans_up=random.random() < 0.3,
-            has_return=random.random() < 0.5,
+            lost_hosts_return=random.random() < 0.5,
         )
 
     @property

@@ -86,14 +86,14 @@ def measure(plan: Measurement, world: World) -> dict[str, list[float]]:
                       members=cluster.initial_cluster, peer=each.peer_url)
         for each in cluster.members
     )  # fmt: skip
-    ways = {
+    methods = {
         "script": lambda: warden.machine.begin("sh", "-ec", script),
         "recover": lambda: warden.terminal.begin("recover", "--yes"),
     }
-    times: dict[str, list[float]] = {name: [] for name in (*ways, "copies")}
+    times: dict[str, list[float]] = {name: [] for name in (*methods, "copies")}
     for _ in range(plan.rounds):
         times["copies"].append(_time_copies(cluster, warden, file))
-        for name, begin in ways.items():
+        for name, begin in methods.items():
             for member in cluster.members:
                 member.erase()
                 shutil.rmtree(member.data)  # etcdutl needs an empty directory

@@ -30,14 +30,14 @@ def _check_data(play: "Play", way: str) -> bool:
         judge("gentlest-way", None if way in ("none", "start") else f"{way} instead of a start")
     judge("least-loss", None if kept >= play.floor else f"{kept} is before {play.floor}")
     # A watch continues after the last revision that it has seen, so it misses the next writes.
-    is_back = revision < play.newest
-    judge("watchers", f"the revision has gone back to {revision}" if is_back else None)
+    is_rolled_back = revision < play.newest
+    judge("watchers", f"the revision has gone back to {revision}" if is_rolled_back else None)
     for member in play.gone:
         member.is_damaged = True
     listed = left[0].connect().call("cluster/member/list")["members"]
-    voters = sorted(each["name"] for each in listed if not each.get("isLearner"))
-    if voters != [each.name for each in left]:
-        return judge("members", f"voters: {voters}")
+    voting_members = sorted(each["name"] for each in listed if not each.get("isLearner"))
+    if voting_members != [each.name for each in left]:
+        return judge("members", f"voters: {voting_members}")
     judge("members", None)
     try:
         expected = play.witness.state(play.witness.history, kept)
@@ -49,11 +49,11 @@ def _check_data(play: "Play", way: str) -> bool:
         judge("restored-keys", describe_restored(member.connect(), expected, kept))
     for member in left:
         member.connect().call("kv/put", START_LIMIT, key="YQ==", value="YQ==")
-        _check_machine(play, member)
+        _check_host(play, member)
     return True
 
 
-def _check_machine(play: "Play", member: Member) -> None:
+def _check_host(play: "Play", member: Member) -> None:
     def find_left_over() -> str:
         names = ("-path", "*recover/work", "-o", "-name", "etcd-warden.*")
         return member.machine.run("find", "/var/lib", *names).out
@@ -97,7 +97,7 @@ def _check_undo_after_cleanup(play: "Play") -> None:
     play.judge("no-harm", wrong and f"an undo after the cleanup ends with {result}; {wrong}")
 
 
-def _check_return(play: "Play") -> None:
+def _check_returning_hosts(play: "Play") -> None:
     """The machines that were gone come back with their old data, and join."""
     returned, play.gone = play.gone, []
     for member in returned:
@@ -145,8 +145,8 @@ def _check_other_commands(play: "Play") -> None:
     results = [job.finish() for job in [begin("recover", "-w=json") for _ in range(2)]]
     ways = [fields_of(each).get("way") for each in results]
     rebuilds = sum(way in ("rebuild", "restore", "continue") for way in ways)
-    is_right = rebuilds <= 1 and all(r.code == 0 or fields_of(r).get("locked") for r in results)
-    judge("one-operator", None if is_right else ", ".join(map(str, results)))
+    is_correct = rebuilds <= 1 and all(r.code == 0 or fields_of(r).get("locked") for r in results)
+    judge("one-operator", None if is_correct else ", ".join(map(str, results)))
 
 
 def check_all(play: "Play", way: str) -> None:
@@ -155,8 +155,8 @@ def check_all(play: "Play", way: str) -> None:
     play.state_flags = []
     if not _check_data(play, way):
         return
-    if disaster.has_return:
-        _check_return(play)
+    if disaster.lost_hosts_return:
+        _check_returning_hosts(play)
     if disaster.tries_other_commands:
         _check_other_commands(play)
     if disaster.undoes:

@@ -36,7 +36,7 @@ JOURNALS = "/var/lib/etcd-warden-recover"
 SWAPPED_STAGES = {"swapping", "starting", "checking", "resuming"}
 STARTED_AGAIN = {"restarted-empty", "set-back"}
 DESTROYING = {*DAMAGES, *STARTED_AGAIN}
-WHOLE_DATABASE = {"log-damaged", "log-lost"}
+WAL_DAMAGES = {"log-damaged", "log-lost"}
 
 
 class Play:
@@ -81,13 +81,13 @@ class Play:
         self.deleted = self.write(self.cluster.members[0], Delete(b"/", is_prefix=True))
         self.await_archive()
 
-    def rehearse(self) -> None:
+    def check_dry_run(self) -> None:
         """On a healthy cluster, `sudo etcd-warden recover` must find every way ready."""
         preview = self.warden.run("recover", "--dry-run", "-w=json")
         is_ready = preview.code == 0 and len(fields_of(preview)["rehearsal"]) == len(self.damages)
         self.judge("rehearsal", None if is_ready else f"{preview}: {preview.out}")
 
-    def strike(self) -> None:
+    def inject_disaster(self) -> None:
         """Stops what the disaster stops, and finds the lowest revision that a recovery may keep."""
         disaster, damages = self.disaster, self.damages
         self.images = {each: take_image(each) for each in damages if damages[each] == "set-back"}
@@ -100,7 +100,7 @@ class Play:
             self.warden.kill()
         if disaster.loses_backups:
             make_private(self.warden.directory, sandbox.SERVICE_USER)
-        if not disaster.is_deletion and WHOLE_DATABASE & set(damages.values()):
+        if not disaster.is_deletion and WAL_DAMAGES & set(damages.values()):
             self.floor = self.write(self.cluster.members[0], Put(b"/committed", b"1"))
             time.sleep(1.5)  # etcd commits its database ten times a second
         for member, damage in damages.items():
@@ -155,9 +155,9 @@ class Play:
                 return result
         # Without the configuration, a member can only continue.
         stages = {each["stage"] for each in self.read_journals()}
-        is_begun = bool(stages) and stages <= SWAPPED_STAGES
+        has_started = bool(stages) and stages <= SWAPPED_STAGES
         terminal, flags = self.warden.terminal, []
-        if self.disaster.changes_machine and is_begun:
+        if self.disaster.resumes_on_other_host and has_started:
             own = [each for each, damage in self.damages.items() if damage != "offline"][-1]
             terminal = Terminal(own.machine)
             flags = [*self.cluster.client_flags(self.cluster.members), "--report=/tmp/report"]
@@ -175,24 +175,24 @@ class Play:
         self.world.report.note(f"recover ends with {result}")
         if result.code == 0 and (promised := fields_of(result).get("kept_revision")):
             self.kept = promised
-        elif begun := [each for each in self.read_journals() if each["stage"] != "prepared"]:
+        elif started := [each for each in self.read_journals() if each["stage"] != "prepared"]:
             # A killed run prints no JSON, but the hosts have its plan.
-            self.kept = RestorePlan(max(begun, key=lambda each: each["updated"])["plan"]).revision
+            self.kept = RestorePlan(max(started, key=lambda each: each["updated"])["plan"]).revision
         return result
 
-    def cure(self, result: Result) -> bool:
+    def resolve_refusal(self, result: Result) -> bool:
         """Judges a refusal, and ends the causes that it names as an operator would."""
-        answer = fields_of(result)
-        said = " ".join([answer.get("error") or result.err, *answer.get("obstacles", [])])
+        response = fields_of(result)
+        output = " ".join([response.get("error") or result.err, *response.get("obstacles", [])])
         named = [
             member
             for member, damage in self.damages.items()
-            if damage in CAUSES and re.search(CAUSES[damage].format(member.name), said)
+            if damage in CAUSES and re.search(CAUSES[damage].format(member.name), output)
         ]
-        if not named and self.choose_state(said):
+        if not named and self.choose_state(output):
             return True
         # A cut or a lost machine also keeps a replacement from being safe.
-        if not self.judge("true-cause", None if named else f"{result}: {said}"):
+        if not self.judge("true-cause", None if named else f"{result}: {output}"):
             return False
         for member in named:
             damage, self.damages[member] = self.damages[member], "stopped"
@@ -201,17 +201,17 @@ class Play:
             elif damage == "cut":
                 member.machine.admit(self.cuts[member])
                 member.kill()  # its connections would stay silent for minutes
-            elif f"--gone {member.name}" in said and len(self.gone) + 1 < len(self.damages):
+            elif f"--gone {member.name}" in output and len(self.gone) + 1 < len(self.damages):
                 self.gone.append(member)
                 self.damages[member] = "gone"
             else:
                 member.machine.set_online(True)
         return True
 
-    def choose_state(self, said: str) -> bool:
+    def choose_state(self, output: str) -> bool:
         """Answers a refusal that offers states, if the damage gives a reason to ask."""
         wrong = {f"--from-member {k.name}" for k, v in self.damages.items() if v in STARTED_AGAIN}
-        offered = re.findall(r"`(--(?:from|at-)[^`]*)`", said)
+        offered = re.findall(r"`(--(?:from|at-)[^`]*)`", output)
         right = [flags for flags in offered if flags not in wrong]
         # A log without its database can have writes that no other copy has.
         has_reason = wrong or "database-damaged" in self.damages.values()
@@ -226,7 +226,7 @@ class Play:
         for _ in range(len(self.cluster.members) + 2):
             if result.code == 0:
                 break
-            if not self.cure(result):
+            if not self.resolve_refusal(result):
                 return None
             refusal, result = result, self.type()
             is_loop = result.code != 0 and str(result) == str(refusal)
@@ -236,8 +236,8 @@ class Play:
         return result if self.judge("recovered", str(result) if result.code else None) else None
 
     def run(self) -> None:
-        self.rehearse()
-        self.strike()
+        self.check_dry_run()
+        self.inject_disaster()
         with self.witness.paused():
             self.newest = max(each.revision for each in self.witness.history.acknowledgements)
             for member, damage in self.damages.items():

@@ -17,7 +17,9 @@ DISASTERS = {
     "two logs damaged": (Disaster(("log-damaged", "log-damaged", "stopped")), "rebuild"),
     "wrong deletion": (Disaster(("none",) * 3, is_deletion=True, undoes=True), "restore"),
     "machine with backups lost": (
-        Disaster(("offline", "erased", "erased"), SECURED, loses_backups=True, has_return=True),
+        Disaster(
+            ("offline", "erased", "erased"), SECURED, loses_backups=True, lost_hosts_return=True
+        ),
         "restore",
     ),
     "one lost, one stopped": (Disaster(("stopped", "none", "erased"), NEW), "replace"),

@@ -20,8 +20,10 @@ INSTALLATION = Installation(runs_as="apart", destination="none")
 
 
 def expect(report: Report, result: Result, code: int, words: str = "") -> None:
-    is_right = result.code == code and words in result.out + result.err
-    report.judge("true-cause", None if is_right else f"expected {words!r}: {result}: {result.out}")
+    is_correct = result.code == code and words in result.out + result.err
+    report.judge(
+        "true-cause", None if is_correct else f"expected {words!r}: {result}: {result.out}"
+    )
 
 
 @dataclass(frozen=True)
@@ -56,8 +58,8 @@ class HiddenData(Scenario):
         expect(report, warden.run("recover", "--yes", "-w=json"), 0, '"way": "restore"')
         for member in cluster.members:
             [pair] = member.connect().call("kv/range", key=encode(LEDGER.key))["kvs"]
-            is_right = pair["value"] == encode(LEDGER.value)
-            report.judge("no-harm", None if is_right else f"{member} has the wrong value")
+            is_correct = pair["value"] == encode(LEDGER.value)
+            report.judge("no-harm", None if is_correct else f"{member} has the wrong value")
 
         preview = ("recover", "--dry-run", "--from=latest", "-w=json")
         before = fields_of(warden.run(*preview))["losses"]

@@ -22,7 +22,7 @@ TWO_READINGS = 35
 OTHER_GROUPS = ("archive", "backups", "certificates", "drills", "exporter", "webhook")
 
 
-class Opinion(NamedTuple):
+class ReportedHealth(NamedTuple):
     cluster_is_ok: bool
     ok_members: set[str]
 
@@ -36,39 +36,39 @@ def _is_partial(world: World, members: list[dict[str, Any]]) -> bool:
     return _is_local_only(world) and any(each["state"] == "unknown" for each in members)
 
 
-def _status(world: World, warden: Warden) -> Opinion:
+def _status(world: World, warden: Warden) -> ReportedHealth:
     result = warden.run("status", "-w", "json")
     rows = json.loads(result.out or "[]")
     healthy = {row.get("name") for row in rows if row["healthy"]}
-    return Opinion(result.code == 0 and not _is_partial(world, rows), healthy)
+    return ReportedHealth(result.code == 0 and not _is_partial(world, rows), healthy)
 
 
-def _health(world: World, warden: Warden) -> Opinion:
+def _health(world: World, warden: Warden) -> ReportedHealth:
     result = warden.run("health", "-w", "json")
     if result.code == 0 and _is_local_only(world):  # only the local member has an endpoint
-        return Opinion(False, {warden.member.name})
-    return Opinion(result.code == 0, set())
+        return ReportedHealth(False, {warden.member.name})
+    return ReportedHealth(result.code == 0, set())
 
 
-def _page(world: World, warden: Warden) -> Opinion:
+def _page(world: World, warden: Warden) -> ReportedHealth:
     page = warden.page()
-    fine = {each["name"] for each in page["members"] if each["answers"] and not each["faults"]}
+    healthy = {each["name"] for each in page["members"] if each["answers"] and not each["faults"]}
     is_ok = page["state"] == "ok" and not _is_partial(world, page["members"])
     # A member without faults of its own is not called ok while its cluster is called down.
-    return Opinion(is_ok, set() if page["state"] == "down" else fine)
+    return ReportedHealth(is_ok, set() if page["state"] == "down" else healthy)
 
 
-OPINIONS: dict[str, Callable[[World, Warden], Opinion]] = {
+HEALTH_SOURCES: dict[str, Callable[[World, Warden], ReportedHealth]] = {
     "status": _status,
     "health": _health,
     "the page": _page,
 }
 
 
-def contradiction(opinion: Opinion, blocked: set[str]) -> str | None:
-    if wrong := sorted(opinion.ok_members & blocked):
+def contradiction(reported: ReportedHealth, blocked: set[str]) -> str | None:
+    if wrong := sorted(reported.ok_members & blocked):
         return f"calls {', '.join(wrong)} ok"
-    if opinion.cluster_is_ok and blocked:
+    if reported.cluster_is_ok and blocked:
         return f"calls the cluster ok despite {', '.join(sorted(blocked))}"
     return None
 
@@ -111,13 +111,13 @@ def check_ok(world: World) -> None:
     warden = _warden(world)
     _await_hidden_members(world, warden)
     readings = []
-    for source, read in OPINIONS.items():
+    for source, read in HEALTH_SOURCES.items():
         first = time.time()
         readings.append((source, read(world, warden), first, time.time()))
-    for source, opinion, first, last in readings:
+    for source, reported, first, last in readings:
         blocked = world.witness.blocked(first, last)
-        if wrong := contradiction(opinion, {member.name for member in blocked}):
-            named = {member for member in blocked if member.name in opinion.ok_members}
+        if wrong := contradiction(reported, {member.name for member in blocked}):
+            named = {member for member in blocked if member.name in reported.ok_members}
             evidence = f"{source} {wrong}, but writes fail: {_last_error(world, named or blocked)}"
             world.report.judge("ok", evidence, world.tags())
         elif blocked | world.witness.writable(first, last) == set(world.cluster.members):
@@ -197,7 +197,7 @@ def check_tolerance(world: World) -> None:
     warden = _warden(world)
     _await_hidden_members(world, warden)
     members = world.cluster.members
-    working = world.settle()
+    writable = world.settle()
     first = time.time()
     metrics = warden.metrics()
     claimed = metrics.value("cluster_failure_tolerance")
@@ -205,7 +205,7 @@ def check_tolerance(world: World) -> None:
     if claimed is None or claimed < 0:
         return
     blocked = world.witness.blocked(first, last)
-    if blocked | (working & world.witness.writable(first, last)) != set(members):
+    if blocked | (writable & world.witness.writable(first, last)) != set(members):
         raise NotCheckedError("some writes succeeded and some failed")
     # A value that an interruption has changed stays so after the command, until the repair.
     is_changed = "after:member-value-changed" in world.tags() and any(
@@ -217,20 +217,20 @@ def check_tolerance(world: World) -> None:
         raise NotCheckedError(
             "etcd has not noticed the cut link; see the limits in docs/monitoring/diagnosis.md"
         )
-    victims = [each for each in world.ranks if each in working][: int(claimed)]
+    victims = [each for each in world.ranks if each in writable][: int(claimed)]
     event = world.record("members-stopped") if victims else None
     for member in victims:
         member.kill()
     since = time.time()
     with suppress(LabError):
         # Without a majority of working members, a long wait cannot change the result.
-        limit = FAILOVER_LIMIT if len(working) - len(victims) > len(members) // 2 else TIMEOUT
+        limit = FAILOVER_LIMIT if len(writable) - len(victims) > len(members) // 2 else TIMEOUT
         wait_until(lambda: world.witness.wrote_since(since), limit, "writes continue")
     evidence = None
     if not world.witness.wrote_since(since):
         evidence = (
             f"the failure tolerance is {claimed:g}, but no write succeeds after {len(victims)} of "
-            f"the {len(working)} working members were killed"
+            f"the {len(writable)} working members were killed"
         )
     world.report.judge("tolerance", evidence, world.tags())
     for member in victims:

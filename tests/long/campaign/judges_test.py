@@ -20,9 +20,14 @@ from lab.known import KnownFault
 from lab.machine import Result
 from lab.report import Report, Violation
 from lab.runner import Outcome
-from lab.witness import LONG_LIFE, SHORT_LIFE
+from lab.witness import LONG_TTL, SHORT_TTL
 from long.campaign.command_claims import describe_dead_end, describe_disagreement, find_advice
-from long.campaign.health_claims import Opinion, contradiction, find_removed_on_advice, is_reported
+from long.campaign.health_claims import (
+    ReportedHealth,
+    contradiction,
+    find_removed_on_advice,
+    is_reported,
+)
 from long.campaign.notice_claims import describe_excess
 from long.campaign.plan import Plan
 from long.campaign.restore_claims import describe_revision
@@ -94,20 +99,20 @@ class RestoreTest(unittest.TestCase):
         self.assertIn("/a/1 should not exist", describe_difference(after, before))
 
     def test_no_risk_excuses_another_revision(self) -> None:
-        history, told = make_history(), "the archive ends earlier"
+        history, disclosed = make_history(), "the archive ends earlier"
         self.assertIsNone(describe_revision(make_plan(3), history, 35))
         self.assertIn("an older", describe_revision(make_plan(2), history, 35))
         self.assertIn("a newer", describe_revision(make_plan(4), history, 35))
-        self.assertIsNotNone(describe_revision(make_plan(2, told), history, 35))
+        self.assertIsNotNone(describe_revision(make_plan(2, disclosed), history, 35))
 
     def test_a_shortened_lease_needs_a_risk(self) -> None:
         state, plan = make_history().state(3), make_plan(3)
-        self.assertIsNone(describe_leases(state, {7: LONG_LIFE}, {7: LONG_LIFE}, plan))
-        self.assertIn("a life of 60 s", describe_leases(state, {7: LONG_LIFE}, {7: 60}, plan))
-        self.assertIn("a life of 0 s", describe_leases(state, {7: LONG_LIFE}, {7: 0}, plan))
-        self.assertIsNone(describe_leases(state, {7: SHORT_LIFE}, {7: 0}, plan))
-        told = make_plan(3, "the life of 1 lease is unknown")
-        self.assertIsNone(describe_leases(state, {7: LONG_LIFE}, {7: 60}, told))
+        self.assertIsNone(describe_leases(state, {7: LONG_TTL}, {7: LONG_TTL}, plan))
+        self.assertIn("a life of 60 s", describe_leases(state, {7: LONG_TTL}, {7: 60}, plan))
+        self.assertIn("a life of 0 s", describe_leases(state, {7: LONG_TTL}, {7: 0}, plan))
+        self.assertIsNone(describe_leases(state, {7: SHORT_TTL}, {7: 0}, plan))
+        disclosed = make_plan(3, "the life of 1 lease is unknown")
+        self.assertIsNone(describe_leases(state, {7: LONG_TTL}, {7: 60}, disclosed))
 
 
 class HealthTest(unittest.TestCase):
@@ -122,10 +127,10 @@ class HealthTest(unittest.TestCase):
         self.assertFalse(was_writable([], 5, 10))
 
     def test_a_blocked_member_contradicts_ok(self) -> None:
-        self.assertIsNone(contradiction(Opinion(True, {"m1", "m2"}), set()))
-        self.assertIsNone(contradiction(Opinion(False, {"m1"}), {"m2"}))
-        self.assertIn("calls m2 ok", contradiction(Opinion(False, {"m1", "m2"}), {"m2"}))
-        self.assertIn("the cluster ok", contradiction(Opinion(True, set()), {"m2"}))
+        self.assertIsNone(contradiction(ReportedHealth(True, {"m1", "m2"}), set()))
+        self.assertIsNone(contradiction(ReportedHealth(False, {"m1"}), {"m2"}))
+        self.assertIn("calls m2 ok", contradiction(ReportedHealth(False, {"m1", "m2"}), {"m2"}))
+        self.assertIn("the cluster ok", contradiction(ReportedHealth(True, set()), {"m2"}))
 
     def test_only_a_fitting_alert_reports_failing_writes(self) -> None:
         member = {"group": "etcd-warden-membership", "severity": "warning", "member_id": "ab"}

@@ -68,7 +68,7 @@ def _play_all(options: argparse.Namespace, binary: Path) -> int:
     given: Iterator[int] = iter(options.seed)
     end = time.monotonic() + 60 * options.minutes
     known_faults = known.load()
-    met: Counter[str] = Counter()
+    known_hits: Counter[str] = Counter()
     passed: list[int] = []
     failed: list[int] = []
 
@@ -84,7 +84,7 @@ def _play_all(options: argparse.Namespace, binary: Path) -> int:
                 continue
             outcome = runner.play(plan, binary, known_faults, options.strict, options.keep)
             print(f"{outcome}\n", flush=True)
-            met.update(outcome.known_names())
+            known_hits.update(outcome.known_names())
             (failed if outcome.failures() else passed).append(seed)
 
     pool = ThreadPoolExecutor(options.jobs)
@@ -93,7 +93,7 @@ def _play_all(options: argparse.Namespace, binary: Path) -> int:
     except KeyboardInterrupt:
         print("interrupted", file=sys.stderr, flush=True)
         os._exit(130)  # the seeds end together with this process
-    for name, count in sorted(met.items()):
+    for name, count in sorted(known_hits.items()):
         print(f"known fault {name}: {count} seeds")
     print(f"{len(passed)} seeds passed, {len(failed)} failed", *failed)
     return 0 if passed and not failed else 1

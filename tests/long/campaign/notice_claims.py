@@ -10,7 +10,7 @@ from lab.report import NotCheckedError
 from lab.service import Warden
 from lab.waiting import LabError, wait_until
 from lab.world import World
-from long.campaign.command_claims import ANSWER_LIMIT, follow_advice
+from long.campaign.command_claims import RESPONSE_LIMIT, follow_advice
 
 NOTICE_TIME = 20
 # Prometheus scrapes the daemon and evaluates the rules within this time.
@@ -20,9 +20,9 @@ SETTLE_LIMIT = 60
 
 def _ask_doctor(warden: Warden) -> dict[str, str]:
     """The warnings and errors, by their subject and cause."""
-    result = warden.run("doctor", "-w=json", limit=ANSWER_LIMIT)
+    result = warden.run("doctor", "-w=json", limit=RESPONSE_LIMIT)
     if result.code < 0:
-        raise TimeoutError(f"`doctor` gives no answer within {ANSWER_LIMIT} s")
+        raise TimeoutError(f"`doctor` gives no answer within {RESPONSE_LIMIT} s")
     found = {
         f"{each['subject']}/{each['cause']}": each["found"]
         for each in json.loads(result.out or "[]")
@@ -41,14 +41,14 @@ def _has_settled(world: World, warden: Warden) -> bool:
 
 def _check_drill(world: World, warden: Warden) -> None:
     """The first drill has started an etcd, or it claims nothing if the machine has none."""
-    is_in_k3s = warden.member and not world.cluster.installer.has_program
+    is_in_k3s = warden.member and not world.cluster.installer.has_etcd_binary
     has_etcd = world.installation.runs_as != "image" and not is_in_k3s
     metrics = warden.metrics()
     has_started = bool(metrics.select("drill_last_result") and metrics.value("drill_last_result"))
     is_files_only = bool(metrics.select("drill_files_only_timestamp_seconds"))
-    is_right = (has_started, is_files_only) == (has_etcd, not has_etcd)
+    is_correct = (has_started, is_files_only) == (has_etcd, not has_etcd)
     wrong = f"the first drill has {has_started=} and {is_files_only=}"
-    world.report.judge("silent", None if is_right else wrong, world.tags())
+    world.report.judge("silent", None if is_correct else wrong, world.tags())
 
 
 def check_silence(world: World) -> set[str]:
@@ -57,13 +57,13 @@ def check_silence(world: World) -> set[str]:
     with suppress(LabError):
         wait_until(lambda: _has_settled(world, warden), SETTLE_LIMIT, "", interval=1)
     settled = time.time()
-    complaints = _ask_doctor(warden)
-    if complaints:  # a busy machine can disturb one look
+    findings = _ask_doctor(warden)
+    if findings:  # a busy machine can disturb one look
         again = _ask_doctor(warden)
-        complaints = {key: text for key, text in complaints.items() if key in again}
-    is_careless = world.installation.auth and not world.installation.tls
-    wrong = dict(complaints)
-    if is_careless and wrong.get("configuration/", "").startswith("auth: "):
+        findings = {key: text for key, text in findings.items() if key in again}
+    has_auth_without_tls = world.installation.auth and not world.installation.tls
+    wrong = dict(findings)
+    if has_auth_without_tls and wrong.get("configuration/", "").startswith("auth: "):
         del wrong["configuration/"]  # the password really is sent without TLS
     for key, text in wrong.items():
         judge("silent", f"`doctor` reports {key}: {text}", tags)
@@ -91,7 +91,7 @@ def check_silence(world: World) -> set[str]:
     judge("scraped", None if found == members else missing, tags)
     if not wrong and not names:
         judge("silent", None)
-    return set(complaints)
+    return set(findings)
 
 
 def check_noticed(world: World, fault: Fault, healthy: set[str]) -> None:
@@ -121,11 +121,11 @@ def check_notifications(world: World, fault: Fault, since: float) -> None:
     """Counts what Alertmanager has sent to people since one fault began."""
     if any(each.ends > since - 10 * ALERT_DELAY for each in world.events if each.begins < since):
         raise NotCheckedError("the alerts of an earlier step may still arrive")
-    told = [each for each in world.monitoring.notifications if each.time < since]
-    standing = {alert["alertname"] for each in told for alert in each.alerts}
+    earlier = [each for each in world.monitoring.notifications if each.time < since]
+    already_firing = {alert["alertname"] for each in earlier for alert in each.alerts}
     time.sleep(ALERT_DELAY if world.monitoring.alerts() else 0)
     messages = [
-        [alert for alert in each.alerts if alert["alertname"] not in standing]
+        [alert for alert in each.alerts if alert["alertname"] not in already_firing]
         for each in world.monitoring.notifications
         if each.time >= since
     ]
@@ -138,7 +138,7 @@ def follow_alerts(world: World, is_steady: bool) -> None:
     warden = world.monitoring.warden
     if warden not in world.present_wardens():
         raise NotCheckedError("a fault keeps the daemon from answering")
-    status = warden.run("status", "-w=summary", limit=ANSWER_LIMIT)
+    status = warden.run("status", "-w=summary", limit=RESPONSE_LIMIT)
     world.typed.add(("status", world.report.step))
     descriptions = [each["description"] for each in world.monitoring.firing()]
     text = "\n".join([status.out, status.err, *descriptions])

@@ -32,8 +32,8 @@ COMMANDS = {
 
 
 def expect(report: Report, result: Result, code: int, *words: str) -> None:
-    is_right = result.code == code and all(each in result.out + result.err for each in words)
-    report.judge("answer", None if is_right else f"expected {code} and {words}: {result}")
+    is_correct = result.code == code and all(each in result.out + result.err for each in words)
+    report.judge("answer", None if is_correct else f"expected {code} and {words}: {result}")
 
 
 def digest_data(cluster: Cluster) -> dict[Path, str]:
@@ -159,9 +159,11 @@ class SilentFollower(Scenario):
         world = World(self.installation, report)
         [warden] = world.wardens
         world.start()
-        leader, heir, _ = world.cluster.leader_first()
+        leader, transferee, _ = world.cluster.leader_first()
         if leader == warden.member:
-            leader.connect().call("maintenance/transfer-leadership", LONG_TIMEOUT, targetID=heir.id)
+            leader.connect().call(
+                "maintenance/transfer-leadership", LONG_TIMEOUT, targetID=transferee.id
+            )
         world.ranks = world.cluster.leader_first()
         rank = 2 if world.ranks[1] == warden.member else 1
 

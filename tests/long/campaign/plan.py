@@ -56,8 +56,8 @@ def _shuffled(key: str, weights: Mapping[Kind, float]) -> Iterator[tuple[Kind, R
     Each kind draws its own lot. So a new kind changes only the steps for which it is chosen.
     """
     randoms = {kind: Random(f"{key}/{kind.__name__}") for kind in weights}
-    lots = {kind: randoms[kind].expovariate(weight) for kind, weight in weights.items()}
-    return ((kind, randoms[kind]) for kind in sorted(lots, key=lots.__getitem__))
+    draws = {kind: randoms[kind].expovariate(weight) for kind, weight in weights.items()}
+    return ((kind, randoms[kind]) for kind in sorted(draws, key=draws.__getitem__))
 
 
 def _fault(

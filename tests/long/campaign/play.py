@@ -29,13 +29,13 @@ INTERRUPTION_TIME = 10  # seconds for which a fault lasts if the command waits f
 
 
 @contextmanager
-def lasting(world: World, fault: Fault) -> Iterator[None]:
+def active_fault(world: World, fault: Fault) -> Iterator[None]:
     event = world.record(*fault.tags())
     with ExitStack() as stack:
         try:
             stack.enter_context(contextmanager(fault.apply)(world))
             world.report.note(f"{fault} has begun")
-            event.has_begun = time.time()
+            event.active_since = time.time()
         except NotCheckedError as reason:
             world.events.remove(event)
             world.report.skip(str(fault), reason)
@@ -51,7 +51,7 @@ def execute(world: World, interruption: Interruption | None, start: Callable[[],
         world.report.skip("the interruption", "the command had already ended")
         return job.finish()
     if interruption.fault:
-        with lasting(world, interruption.fault):
+        with active_fault(world, interruption.fault):
             job.ends_within(INTERRUPTION_TIME)
     else:
         job.kill()
@@ -60,7 +60,7 @@ def execute(world: World, interruption: Interruption | None, start: Callable[[],
 
 
 def act(world: World, step: Step, action: Action) -> None:
-    working = world.settle()
+    writable = world.settle()
     event = world.record(*action.tags())
 
     def run(terminal: Terminal, *words: str | Path) -> Result:
@@ -77,12 +77,12 @@ def act(world: World, step: Step, action: Action) -> None:
             refusals.append((terminal, words, result, is_steady))
         return result
 
-    refusals: list[tuple[Terminal, command_claims.Words, Result, bool]] = []
+    refusals: list[tuple[Terminal, command_claims.Arguments, Result, bool]] = []
     with world.checking(str(action)):
         action.perform(world, run)
     if event.tags & {"command-succeeded", "command-failed"}:
         with world.checking(f"harm by {action}"):
-            command_claims.check_no_harm(world, action, working, not step.is_steady())
+            command_claims.check_no_harm(world, action, writable, not step.is_steady())
     for refusal in refusals:
         command_claims.check_refusal(world, *refusal)
     event.ends = time.time()
@@ -100,7 +100,7 @@ def play_step(world: World, step: Step, healthy: set[str]) -> None:
     began, count = time.time(), len(world.events)
     with ExitStack() as faults:
         for fault in step.faults:
-            faults.enter_context(lasting(world, fault))
+            faults.enter_context(active_fault(world, fault))
         is_alone = len(step.faults) == 1 and not step.action and len(world.events) > count
         if step.action:
             act(world, step, step.action)

@@ -31,14 +31,14 @@ def _recovers(world: World, warden: Warden, since: float) -> bool:
     def holds(what: str, probe: Callable[[], str | None]) -> bool:
         """`probe` says what is still wrong."""
 
-        def is_right() -> bool:
+        def is_correct() -> bool:
             if wrong := probe():
                 raise LabError(wrong)
             return True
 
         limit = max(since + RECOVERY_TIME - time.time(), 0) + WORK_TIME
         try:
-            wait_until(is_right, limit, f"{what} of {warden.name} works again", interval=1)
+            wait_until(is_correct, limit, f"{what} of {warden.name} works again", interval=1)
         except LabError as error:
             return world.report.judge("recovery", " ".join(str(error).split()), world.tags())
         return world.report.judge("recovery", None)
@@ -48,8 +48,8 @@ def _recovers(world: World, warden: Warden, since: float) -> bool:
         page = warden.page()
         moment = max(offered_times(world, offered_spans(page), time.time()), default=0)
         state = page["backups"]["archive"]
-        is_right = state["following"] and moment > since + TOLERANCE
-        return None if is_right else f"no new time is offered: {json.dumps(state)}"
+        is_correct = state["following"] and moment > since + TOLERANCE
+        return None if is_correct else f"no new time is offered: {json.dumps(state)}"
 
     def backups() -> str | None:
         nonlocal backup

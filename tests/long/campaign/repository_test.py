@@ -41,7 +41,7 @@ def write_until_copied(world: World, warden: Warden) -> int:
 
 
 @dataclass(frozen=True)
-class LostMachine(Scenario):
+class LostHost(Scenario):
     installation: Installation
     is_put_only: bool
 
@@ -87,15 +87,15 @@ class LostMachine(Scenario):
         ssh.serve(successor.machine)
         successor.machine.write(KEY_FILE, kept, 0o600)
         successor.terminal.prefix += world.destination.variables
-        self.look(report, successor.terminal, floor)
+        self.check_read_only_commands(report, successor.terminal, floor)
         recovered = successor.run("recover", *WITH_KEY, "--yes", "-w=json")
         expect(report, recovered, 0)
-        answer = json.loads(recovered.out)
+        response = json.loads(recovered.out)
         # The first entry describes the restored state. No other copy may be in doubt.
-        report.judge("true-cause", " ".join(answer["losses"][1:]) or None)
-        self.check_data(world, answer["kept_revision"], floor)
+        report.judge("true-cause", " ".join(response["losses"][1:]) or None)
+        self.check_data(world, response["kept_revision"], floor)
 
-        [advice] = re.findall(r"sudo etcd-warden (init .*)", "\n".join(answer["next_steps"]))
+        [advice] = re.findall(r"sudo etcd-warden (init .*)", "\n".join(response["next_steps"]))
         expect(report, successor.run(*advice.split()), 0)
         successor.start()
         wait_until(lambda: successor.metrics().value(FIGURE), START_LIMIT, "the copies continue")
@@ -108,7 +108,7 @@ class LostMachine(Scenario):
         return {each: each.read_bytes() for each in world.destination.files("**/*.[jza]*")}
 
     @staticmethod
-    def look(report: Report, terminal: Terminal, floor: int) -> None:
+    def check_read_only_commands(report: Report, terminal: Terminal, floor: int) -> None:
         expect(report, terminal.run("recover", PLACE, "--yes"), 2, "--key-file")
         expect(report, terminal.run("backup", "list", PLACE, "--unproven"), 0, "prod")
         verified = terminal.run("backup", "verify", *WITH_KEY, "-w=json")
@@ -116,8 +116,8 @@ class LostMachine(Scenario):
         expect(report, terminal.run("snapshot", "get", "latest", "/copied", *WITH_KEY), 0, "1")
         [place] = json.loads(terminal.run("backup", "ranges", *WITH_KEY, "-w=json").out)
         last = place["ranges"][-1]
-        is_right = last["last_revision"] >= floor and len(last["needs_keys"]) == 1
-        report.judge("restorable", None if is_right else f"the last range is {last}")
+        is_correct = last["last_revision"] >= floor and len(last["needs_keys"]) == 1
+        report.judge("restorable", None if is_correct else f"the last range is {last}")
 
     @staticmethod
     def check_data(world: World, kept: int, floor: int) -> None:
@@ -130,7 +130,7 @@ class LostMachine(Scenario):
 class RepositoryTest(unittest.TestCase):
     def test_the_bucket_and_the_key_are_enough(self) -> None:
         scenarios = [
-            LostMachine(Installation(runs_as="apart", destination="s3"), is_put_only=each)
+            LostHost(Installation(runs_as="apart", destination="s3"), is_put_only=each)
             for each in (False, True)
         ]
         for outcome in runner.check_all(self, scenarios, 2, known.load()):

@@ -180,8 +180,8 @@ def _check_latest(
     plan = RestorePlan(result.out, source.terminal.machine)
     lowest, _ = history.revisions_at(times[-1], TOLERANCE)
     wrong = None
-    is_told = plan.names(r"\barchive\b") and _is_excused(world, warden, times[-1], tags)
-    if plan.revision < lowest and not is_told:
+    is_disclosed = plan.has_risk(r"\barchive\b") and _is_excused(world, warden, times[-1], tags)
+    if plan.revision < lowest and not is_disclosed:
         wrong = f"{title} has revision {plan.revision}, but revision {lowest} is offered"
     elif plan.revision > (reached := world.cluster.revision()):
         wrong = f"{title} has revision {plan.revision}, but the cluster has only {reached}"

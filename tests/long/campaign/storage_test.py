@@ -14,7 +14,7 @@ from lab.sandbox import HUB, TOP
 from lab.service import Warden
 from lab.world import World
 from long.campaign.evidence_test import expect
-from long.campaign.repository_test import KEY_FILE, LostMachine, write_until_copied
+from long.campaign.repository_test import KEY_FILE, LostHost, write_until_copied
 
 INSTALLATION = Installation(members=1, is_old=False, runs_as="apart", destination="none")
 # The lab has no route to a metadata service, and no client should look for one.
@@ -84,10 +84,10 @@ class StoreRecovery(Scenario):
         command = f"etcd-warden recover --yes -w json --destination {store.url} --key-file {pasted}"
         recovered = host.machine.run(*host.terminal.prefix, "bash", "-c", command)
         expect(world.report, recovered, 0)
-        answer = json.loads(recovered.out)
-        LostMachine.check_data(world, answer["kept_revision"], floor)
+        response = json.loads(recovered.out)
+        LostHost.check_data(world, response["kept_revision"], floor)
 
-        [advice] = re.findall(r"sudo etcd-warden (init .*)", "\n".join(answer["next_steps"]))
+        [advice] = re.findall(r"sudo etcd-warden (init .*)", "\n".join(response["next_steps"]))
         advice = re.sub(r"--key-file \S+", f"--key-file {KEY_FILE}", advice)
         expect(world.report, host.run(*advice.split()), 0)
         is_rewritten = host.machine.path(host.files / "recovery.key").exists()

@@ -13,7 +13,7 @@ from lab.installation import PEER_PORT
 from lab.machine import START_LIMIT, Machine
 from lab.sandbox import LOGS, TOP
 from lab.waiting import LabError, wait_until
-from lab.witness import LONG_LIFE, describe_restored
+from lab.witness import LONG_TTL, describe_restored
 from lab.world import World
 
 DATA = TOP / "trial"
@@ -33,7 +33,7 @@ class RestorePlan:
         self.cluster_id = int(fields["cluster"]["id"], 16)
         self._remarks = fields["remarks"]
 
-    def names(self, pattern: str) -> bool:
+    def has_risk(self, pattern: str) -> bool:
         """Whether a RISK of the plan has these words."""
         risks = [each for each in self._remarks if each["risk"]]
         return any(re.search(pattern, f"{each['about']}: {each['text']}") for each in risks)
@@ -84,10 +84,10 @@ def describe_leases(
         lease
         for lease in sorted({record.lease for record in state.values()} & granted.keys())
         # A short lease may have expired since the restored etcd started.
-        if (granted[lease] == LONG_LIFE and found[lease] != LONG_LIFE)
+        if (granted[lease] == LONG_TTL and found[lease] != LONG_TTL)
         or 0 < found[lease] < granted[lease]
     ]
-    if not wrong or plan.names("lease"):
+    if not wrong or plan.has_risk("lease"):
         return None
     return f"{len(wrong)} leases of {granted[wrong[0]]} s have a life of {found[wrong[0]]} s"
 
@@ -111,7 +111,7 @@ def compare(
         return False
     granted = dict(world.witness.leases)
     used = {record.lease for record in expected.values()} & granted.keys()
-    lives = {lease: gateway.lease_life(lease) for lease in used}
-    difference = describe_leases(expected, granted, lives, plan)
+    ttls = {lease: gateway.lease_ttl(lease) for lease in used}
+    difference = describe_leases(expected, granted, ttls, plan)
     world.report.judge("restored-leases", difference and f"{title}: {difference}", tags)
     return True

@@ -24,10 +24,10 @@ def put(member: Member, key: bytes) -> None:
 
 def read_keys(member: Member) -> set[bytes]:
     def has(key: bytes) -> bool:
-        answer = wait_until(
+        response = wait_until(
             lambda: member.connect().call("kv/range", key=encode(key)), START_LIMIT, "a read"
         )
-        return "kvs" in answer
+        return "kvs" in response
 
     return set(filter(has, (BEFORE, LOST, SINCE)))
 
@@ -45,8 +45,8 @@ class FailingUndo(Scenario):
         members, [warden] = world.cluster.members, world.wardens
 
         def check(result: Result, code: int, words: str, keys: set[bytes]) -> None:
-            is_right = result.code == code and words in result.out + result.err
-            report.judge("undo", None if is_right else f"expected {words!r}: {result}")
+            is_correct = result.code == code and words in result.out + result.err
+            report.judge("undo", None if is_correct else f"expected {words!r}: {result}")
             found = [read_keys(each) for each in members]
             report.judge("no-harm", None if found == [keys] * len(members) else f"{found}")
 
@@ -148,7 +148,7 @@ class UndoToEmptyMembers(Scenario):
 
 
 class UndoTest(unittest.TestCase):
-    def test_a_failed_undo_is_taken_back(self) -> None:
+    def test_a_failed_undo_is_rolled_back(self) -> None:
         service = Installation(runs_as="apart", destination="none")
         pods = replace(service, installer="kubeadm", tls=True)
         scenarios = [

@@ -104,8 +104,8 @@ class LostSite(Scenario):
         def check_status() -> None:
             rows = json.loads(warden.run("status", "-w=json").out)
             own = [each for each in rows if each["endpoint"] == survivor.client_url]
-            is_right = [each["healthy"] for each in own] == [True]
-            report.judge("identity", None if is_right else f"{rows}")
+            is_correct = [each["healthy"] for each in own] == [True]
+            report.judge("identity", None if is_correct else f"{rows}")
 
         check_status()
         for member in lost:

@@ -66,18 +66,18 @@ def run_playbook(world: World, downtime: dict[Member, float]) -> None:
     for member in downtime:
         _prepare_for_ansible(member)
     sandbox.bind(ANSIBLE, sandbox.TOP / "ansible", "ro")
-    desk = sandbox.boot("desk", 32)
-    ssh.give_keys(desk, ssh.DIRECTORY)
+    control_node = sandbox.boot("desk", 32)
+    ssh.give_keys(control_node, ssh.DIRECTORY)
     [playbook] = re.findall(r"```yaml\n(.*?)```", PAGE.read_text(), re.DOTALL)
-    desk.write("/tmp/reboot.yml", playbook)
+    control_node.write("/tmp/reboot.yml", playbook)
     group = {
         "hosts": {each.machine.address: None for each in downtime},
         "vars": {"ansible_python_interpreter": "/usr/bin/python3", "ansible_pipelining": True},
     }
-    desk.write("/tmp/hosts.json", json.dumps({"etcd": group}))
+    control_node.write("/tmp/hosts.json", json.dumps({"etcd": group}))
 
     ansible = [sandbox.TOP / "ansible/bin/python", "-m", "ansible", "playbook", "-v"]
-    job = desk.begin(*AS_OPERATOR, *ansible, "-i", "/tmp/hosts.json", "/tmp/reboot.yml")
+    job = control_node.begin(*AS_OPERATOR, *ansible, "-i", "/tmp/hosts.json", "/tmp/reboot.yml")
     while not job.ends_within(1):
         for member, seconds in downtime.items():
             request = member.machine.path(REBOOT_REQUEST)

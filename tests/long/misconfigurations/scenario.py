@@ -79,12 +79,12 @@ class Misconfiguration(Scenario):
         words = self.change(cluster, CHANGES[self.name])
 
         result = Terminal(cluster.members[self.operator].machine).run(*self.command)
-        said = normalize(result.out + result.err)
+        output = normalize(result.out + result.err)
         # The hosts differ in their addresses, and one of them is enough to find the change.
-        missing = min(([w for w in each if normalize(w) not in said] for each in words), key=len)
-        report.judge(NAMED, f"{missing} are missing from: {said}" if missing else None)
-        report.judge(DATA_KEPT, said if REPLACES_DATA.search(said) else None)
-        report.judge(NO_GUESS, said if "hung" in said else None)
+        missing = min(([w for w in each if normalize(w) not in output] for each in words), key=len)
+        report.judge(NAMED, f"{missing} are missing from: {output}" if missing else None)
+        report.judge(DATA_KEPT, output if REPLACES_DATA.search(output) else None)
+        report.judge(NO_GUESS, output if "hung" in output else None)
 
     def change(self, cluster: Cluster, change: Change) -> list[list[str]]:
         """Returns the expected words for each changed host."""

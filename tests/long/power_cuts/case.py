@@ -42,8 +42,8 @@ class Case:
 
     def can_hide_loss(self) -> bool:
         """A WAL whose end reads as zeros can look as if nothing more was ever written."""
-        left, whole = self.disk[self._wal], self.undamaged[self._wal]
-        return left != whole and left.size == whole.size and whole.data.startswith(left.data)
+        left, intact = self.disk[self._wal], self.undamaged[self._wal]
+        return left != intact and left.size == intact.size and intact.data.startswith(left.data)
 
     def survives_in_snapshot(self) -> bool:
         return self._has_wal_after(self._snapshot_frame)
@@ -84,11 +84,11 @@ class Case:
         return self.disk[self._wal].data[start:] == self.undamaged[self._wal].data[start:]
 
 
-def _has_tree(damaged: File, whole: File, meta: int) -> bool:
-    [page_size] = struct.unpack_from("<I", whole.data, PAGE_SIZE_OFFSET)
-    [root] = struct.unpack_from("<Q", whole.data, meta * page_size + ROOT_OFFSET)
-    extents = [(meta * page_size, page_size), *_walk(whole, root, page_size)]
-    return all(damaged.read(*extent) == whole.read(*extent) for extent in extents)
+def _has_tree(damaged: File, intact: File, meta: int) -> bool:
+    [page_size] = struct.unpack_from("<I", intact.data, PAGE_SIZE_OFFSET)
+    [root] = struct.unpack_from("<Q", intact.data, meta * page_size + ROOT_OFFSET)
+    extents = [(meta * page_size, page_size), *_walk(intact, root, page_size)]
+    return all(damaged.read(*extent) == intact.read(*extent) for extent in extents)
 
 
 def _pages(file: File) -> Iterator[bytes]:

@@ -8,7 +8,7 @@ from enum import StrEnum
 from pathlib import Path
 
 from lab import ROOT
-from lab.gateway import ALL_KEYS, EtcdError, EtcdClient
+from lab.gateway import ALL_KEYS, EtcdClient, EtcdError
 from lab.history import describe_difference
 from lab.process import environment
 from lab.programs import etcd_programs
@@ -151,7 +151,7 @@ def _compare(case: Case, client: EtcdClient) -> Result:
         if difference:
             return Result(Outcome.WRONG, f"{detail}: at {each}, {difference}")
     for lease in {record.lease for record in case.history.state(revision).values()} - {0}:
-        if not client.lease_life(lease):
+        if not client.lease_ttl(lease):
             return Result(Outcome.WRONG, f"{detail}: lease {lease:x} is missing")
     outcome = Outcome.ALL if revision == case.acknowledged else Outcome.EARLIER
     return Result(outcome, detail, revision)

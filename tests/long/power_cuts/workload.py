@@ -86,13 +86,13 @@ class Workload:
         key = encode(changes[0].key)
         old = self._history.state(self._history.newest).get(changes[0].key)
         expected = (old.mod_revision if old else 0) + is_stale
-        answer = self._client.txn(
+        response = self._client.txn(
             changes,
             LONG_TIMEOUT,
             compare=[{"key": key, "target": "MOD", "mod_revision": expected}],
             failure=[{"request_range": {"key": key}}],
         )
-        assert answer.get("succeeded", False) != is_stale, answer
-        revision = int(answer["header"]["revision"])
+        assert response.get("succeeded", False) != is_stale, response
+        revision = int(response["header"]["revision"])
         if revision > self._history.newest:
             self._history.changes[revision] = changes
