@@ -20,7 +20,7 @@ from lab.web import request
 
 PICTURE = ROOT / "docs" / "status-page.png"
 QUOTA = 32_000_000
-# The keys of 50 kB that are written in each half minute.
+# The number of 50 kB keys to write in each 30-second step.
 GROWTH = (40, 10, 12, 30, 45, 15, 10, 25)
 
 

@@ -1,7 +1,7 @@
-"""The data of an old cluster. Real etcd makes it once, and each test gets a copy.
+"""The data of an aged cluster. Real etcd generates it once, and each test gets a copy.
 
-The cluster was founded by the version before, and upgraded. It has replaced a member, compacted,
-defragmented, taken raft snapshots, and deleted the first file of its log. It has keys and leases.
+The cluster was upgraded from the previous version. It has replaced a member, compacted,
+defragmented, taken Raft snapshots, and purged its first WAL file. It has keys and leases.
 """
 
 import fcntl
@@ -32,7 +32,7 @@ LEASE_SECONDS = 30 * 86400
 FIRST_LOG = "0000000000000000-0000000000000000.wal"
 RETIRED = "retired"
 LIMIT = 120
-# etcd 3.4 is the oldest version here, so it founds its own clusters.
+# etcd 3.4 is the oldest version here, so its clusters are never upgraded.
 VERSION_BEFORE = {"3.5": "3.4", "3.6": "3.5", "3.7": "3.6"}
 
 
@@ -50,7 +50,7 @@ class OldCluster:
     def initial_settings(self, name: str) -> tuple[str, str]:
         """The `initial-cluster` and `initial-cluster-state` of the first start of this member.
 
-        The last member has joined for the retired member. A single member had company for a while.
+        The last member replaced the retired one. A single member temporarily had a second one.
         """
         members = dict(self.members)
         if name == RETIRED and len(members) == 1:
@@ -71,7 +71,7 @@ class OldCluster:
 
 
 def provide(old: OldCluster) -> None:
-    """Makes the data unless it exists. The servers run in a network of their own."""
+    """Generates the data unless it exists. The servers run in their own network namespace."""
     STORE.mkdir(parents=True, exist_ok=True)
     with old.directory.with_name(f".{old.directory.name}.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -173,7 +173,7 @@ def _replace_member(servers: list[_Server], retired: _Server, version: str) -> N
 
 
 def _rotate_logs(servers: list[_Server]) -> None:
-    """A file of the log has 64 MB. Large requests that delete nothing fill only the log."""
+    """A WAL file holds 64 MB. Large deletions that match no key fill only the WAL."""
     ballast = b64encode(b"z" * 1_000_000).decode()
     while any(each.logs() == [FIRST_LOG] for each in servers):
         servers[0].call("kv/deleterange", key=ballast)
@@ -197,7 +197,7 @@ def make(old: OldCluster) -> None:
         each.call("kv/range", key="AA==")
         each.call("maintenance/defragment")
     _rotate_logs(servers)
-    for each in servers:  # etcd also deletes old files of its log when it starts
+    for each in servers:  # etcd also purges old WAL files when it starts
         each.call("kv/range", key="AA==")
         each.restart(old.version)
         each.call("kv/range", key="AA==")

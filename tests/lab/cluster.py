@@ -1,4 +1,4 @@
-"""The members of etcd, each on its own machine, and the repairs that an operator makes by hand."""
+"""etcd members, each on its own host, and an operator's manual repairs."""
 
 import json
 import shutil
@@ -96,7 +96,7 @@ class Cluster:
         self.tls = credentials.client_context() if installation.tls else None
         self.password: str | None = None
         self.flags = {
-            # Few heartbeats save processor time, and a busy machine causes no elections.
+            # Few heartbeats save CPU time, and a busy host causes no elections.
             "heartbeat-interval": "400",
             "election-timeout": "2000",
             "max-txn-ops": "1000",
@@ -205,7 +205,7 @@ class Cluster:
             member.configure(peers, "existing")
 
             def has_joined(member: Member = member) -> int:
-                member.start()  # etcd ends if it asks a peer that does not know the change yet
+                member.start()  # etcd exits if it asks a peer that does not know the change yet
                 return member.connect().revision()
 
             wait_until(has_joined, START_LIMIT, f"the new {member.name} answers", interval=1)

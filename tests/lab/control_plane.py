@@ -121,6 +121,6 @@ class ControlPlane(ExitStack):
         return found.get("items", [found])
 
     def resources(self, *flags: str) -> list[str]:
-        """Those that are stored in etcd and that stay as they are."""
+        """The resource types that are stored in etcd and do not change on their own."""
         listed = self.kubectl("api-resources", "--verbs=list,watch", "-oname", *flags).split()
         return [name for name in listed if name.partition(".")[0] not in ("events", "leases")]

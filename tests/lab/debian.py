@@ -1,6 +1,6 @@
 """A booted Debian 12: a copy of build/debian-root/bookworm under systemd-nspawn.
 
-It has its own systemd, and a network of its own that leads nowhere.
+It has its own systemd, and an isolated network namespace.
 """
 
 import atexit
@@ -34,7 +34,7 @@ _containers: dict[Machine, Process] = {}
 
 @functools.cache
 def stripped_binary() -> Path:
-    """A debug program is forty times as large, and the package has no symbols anyway."""
+    """A debug binary is forty times as large, and the package has no symbols anyway."""
     directory = tempfile.TemporaryDirectory(prefix="warden-stripped-")
     atexit.register(directory.cleanup)
     binary = Path(directory.name) / "etcd-warden"
@@ -45,7 +45,7 @@ def stripped_binary() -> Path:
 def build_package(
     directory: Path, version: str, source: Path = ROOT, binary: Path | None = None
 ) -> Path:
-    """As deploy/debian/build does it, but packed as fast as can be."""
+    """Like deploy/debian/build, but with the fastest compression."""
     done = subprocess.run(
         [source / "deploy" / "debian" / "build", "--binary", binary or stripped_binary(),
          "--version", version, "--output", directory],
@@ -143,7 +143,7 @@ def _nspawn(name: str, root: Path, cleanup: ExitStack) -> list[str]:
                "--link-journal=no", "--console=read-only"]  # fmt: skip
     if Path("/run/systemd/system").exists():
         return command
-    # Nobody here gives it a scope of its own: it goes into a control group that we remove.
+    # No systemd creates a scope for it here, so it goes into a cgroup that we remove.
     groups = [each / name for each in CGROUPS if each.exists()]
     for group in groups:
         group.mkdir()
@@ -160,7 +160,7 @@ def apt(machine: Machine, *words: str) -> str:
 
 
 def install(machine: Machine, package: Path, *more: str) -> None:
-    """With what it depends on, by apt; what has to be fetched is kept for the next time."""
+    """Installs the package and its dependencies with apt, and caches the downloads."""
     place = f"/var/cache/{package.name}"
     shutil.copy(package, machine.path(place))
     run("chroot", machine.path("/"), "apt-get", "-q", "--yes", "install", "--download-only",

@@ -16,7 +16,7 @@ PACKAGES = ("etcd-server", "etcd-client", "apache2-utils", "ca-certificates", "c
 
 
 def _make_network(log: Path, cleanup: ExitStack) -> Path:
-    """A network namespace that leads nowhere. It keeps its addresses while its host is off."""
+    """An isolated network namespace. It keeps its addresses while its host is off."""
     holder = Process("network", ["unshare", "--net", "sleep", "infinity"], log)
     holder.start()
     cleanup.callback(holder.kill)

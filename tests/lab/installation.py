@@ -1,4 +1,4 @@
-"""An installation. The defaults are those of the field, and a test asks for anything tidier."""
+"""An installation. The defaults mimic production, and tests opt in to anything simpler."""
 
 from dataclasses import dataclass, fields
 from random import Random

@@ -1,4 +1,4 @@
-"""Tells known faults of the program from new ones, by the list in known_faults.toml."""
+"""Distinguishes the known bugs in known_faults.toml from new ones."""
 
 import re
 import tomllib

@@ -1,9 +1,8 @@
-"""Kubernetes as kubeadm makes it, on this machine: real programs, and namespaces for machines.
+"""A kubeadm cluster on this host, with real binaries and a set of namespaces for each node.
 
-Each machine has files, a network, processes and a name of its own, and in it a containerd and a
-kubelet; kubeadm starts the rest as static pods. When its first process ends, the kernel ends all
-others. Needs root, and control groups of version 1, beside those of version 2 or alone: there
-`mkdir` is all that a kubelet needs.
+Each node has its own mounts, network, PIDs and hostname, and runs containerd and a kubelet. kubeadm
+starts the rest as static pods. When a node's PID 1 exits, the kernel kills its other processes.
+Needs root and cgroup v1 (alone or in hybrid mode), where `mkdir` is enough to set up a kubelet.
 """
 
 import json
@@ -34,7 +33,7 @@ TUNABLES = [
     for name in ("vm/overcommit_memory", "vm/panic_on_oom", "kernel/panic", "kernel/panic_on_oops",
                  "kernel/keys/root_maxkeys", "kernel/keys/root_maxbytes")
 ]  # fmt: skip
-# What a machine has for itself. The rest, programs above all, is that of the machine around.
+# Each node has its own copy of these. It shares the rest, including binaries, with the host.
 OWN = ("/opt/etcd-warden", "/run", "/usr/lib/systemd/system", "/var/lib", "/var/log")
 # A recovery can write anywhere in /etc, so each node has an overlay, without this host's services.
 OWN_ETC = """\
@@ -62,7 +61,7 @@ version = 2
   sandbox_image = '{pause}'
   cni.bin_dir = '/usr/lib/cni'
 """
-# Pods of the host's network need none, but a kubelet is not ready without.
+# Pods on the host network need no CNI, but the kubelet is not ready without one.
 CNI = {"cniVersion": "1.0.0", "name": "none", "plugins": [{"type": "loopback"}]}
 CLUSTER = """\
 apiVersion: kubeadm.k8s.io/v1beta4
@@ -185,7 +184,7 @@ def _name_and_address(site: str, number: int) -> tuple[str, str]:
 
 
 def name_flags_as_etcd_3_5(machine: Machine, has_joined: bool) -> None:
-    """By a patch for kubeadm; those that join have one flag more, between the two."""
+    """Uses a kubeadm patch. Joining members have an extra flag between the two."""
     places = (5, 20 if has_joined else 19)
     patch = []
     for place, (new, old) in zip(places, FLAGS_OF_3_5.items(), strict=True):
@@ -214,13 +213,13 @@ def find_running(machine: Machine, container: str) -> set[str]:
 
 
 def remove_link(name: str) -> None:
-    """Also one of a run that was killed."""
+    """Also removes a link that a killed run left behind."""
     if Path("/sys/class/net", name).exists():
         run("ip", "link", "delete", name)
 
 
 class Cluster:
-    """As a context manager it is there; only its files stay, and empty mount points.
+    """A context manager that runs the cluster. It leaves only its files and empty mount points.
 
     `size` nodes have a control plane, and the `workers` follow them. Clusters with different
     `site`s, of at most five letters, can run at the same time.
@@ -283,7 +282,7 @@ class Cluster:
                 endpoint=self._customization.endpoint or f"{first.address}:6443",
             )
         )  # fmt: skip
-        # Of systemd and of swap, among others; what matters shows itself.
+        # The systemd and swap checks would fail here. Real problems surface later.
         ignore_preflight = "--ignore-preflight-errors=all"
         first.must("kubeadm", "init", f"--config={config}", "--skip-phases=addon", "--upload-certs",
                    ignore_preflight, limit=300)  # fmt: skip
@@ -334,12 +333,12 @@ class Cluster:
 
 
 def image_tag(etcd: str) -> str:
-    """As the images of that version are tagged."""
+    """The image tag for that version."""
     return f"{etcd}-0"
 
 
 def etcd_of(programs: Path) -> str:
-    """The version that kubeadm starts by itself."""
+    """The etcd version that kubeadm uses by default."""
     [name] = [name for name in image_names(programs) if "/etcd:" in name]
     return name.rpartition(":")[2].partition("-")[0]
 

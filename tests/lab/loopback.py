@@ -49,7 +49,7 @@ class EtcdCluster(etcd.EtcdCluster):
         release: Release = INSTALLED,
     ) -> None:
         super().__init__(directory, ports, certificates, flags, release)
-        self.user: str | None = None  # "name:password", once etcd asks for it
+        self.user: str | None = None  # "name:password", once authentication is enabled
         self.added: list[EtcdMember] = []
 
     @property
@@ -111,5 +111,5 @@ class Warden(warden.Warden):
 
 
 def basic_auth(user: str, password: str) -> dict[str, str]:
-    """The header by which a client names itself."""
+    """The header for HTTP basic authentication."""
     return {"Authorization": "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()}

@@ -1,4 +1,4 @@
-"""A machine: a first process with its own files, network and processes.
+"""A host: a PID 1 with its own mount, network and PID namespaces.
 
 sandbox.py makes one from bare namespaces, debian.py boots one, and kubeadm.py makes a node.
 """
@@ -142,18 +142,18 @@ class Machine:
         self.cleanup.close()
 
     def command(self, *argv: str | Path) -> list[str]:
-        """The words that run a program of the machine there."""
+        """The command line that runs `argv` on this host."""
         variables = [f"{name}={value}" for name, value in self.environment.items()]
         enter = ["nsenter", f"--target={self.pid}", *NAMESPACE_FLAGS, "--", "env", "-i", *variables]
         return [*enter, *map(str, argv)]
 
     def in_network(self, *argv: str | Path) -> list[str]:
-        """The words that run a program of the lab in the network of the machine."""
+        """The command line that runs `argv` in only this host's network namespace."""
         return ["nsenter", f"--target={self.pid}", "--net", "--", *map(str, argv)]
 
     @contextmanager
     def network(self) -> Iterator[None]:
-        """The sockets that this thread opens meanwhile belong to the network of the machine."""
+        """Moves the calling thread into this host's network namespace."""
         with open("/proc/thread-self/ns/net") as own, open(f"/proc/{self.pid}/ns/net") as target:
             _enter_network(target.fileno())
             try:
@@ -188,7 +188,7 @@ class Machine:
         self.must("sh", "-c", '"$@" </dev/null >>"$0" 2>&1 &', log, *argv)
 
     def path(self, path: Path | str) -> Path:
-        """A file of the machine as the lab sees it. An absolute link on the way leads astray."""
+        """The path of this host's file from outside. Absolute symlinks resolve incorrectly."""
         return Path(f"/proc/{self.pid}/root", str(path).lstrip("/"))
 
     def write(self, path: Path | str, text: str, mode: int = 0o644) -> None:

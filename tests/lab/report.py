@@ -16,7 +16,7 @@ class NotCheckedError(Exception):
 class Violation:
     claim: str
     evidence: str
-    tags: list[str]  # the circumstances, by which known faults are told apart
+    tags: list[str]  # the circumstances, used to match known bugs
     step: int = 0
 
 

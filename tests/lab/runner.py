@@ -1,4 +1,4 @@
-"""Plays scenarios, each as the first process of namespaces of its own, and tells the outcome."""
+"""Runs each scenario as PID 1 in its own namespaces, and reports the outcome."""
 
 import os
 import pickle
@@ -25,11 +25,11 @@ def default_binary() -> Path:
 
 
 class Scenario:
-    """Whatever is played in the lab. Derive a frozen dataclass in a module that can be imported."""
+    """A test that runs in the lab. Subclass it as a frozen dataclass in an importable module."""
 
     installation: Installation
     title: str  # "seed 17"
-    arguments = ""  # of tests/run, to play it again
+    arguments = ""  # for tests/run, to repeat it
     limit = 1800.0  # seconds
 
     def play(self, report: Report) -> None:
@@ -121,7 +121,7 @@ def check_all(
     jobs: int,
     known: Sequence[KnownFault] = (),
 ) -> list[Outcome]:
-    """Plays the scenarios as subtests, so many at once. Returns the outcomes that have passed."""
+    """Runs the scenarios as concurrent subtests. Returns the outcomes of those that passed."""
     if not sandbox.is_possible():
         test.skipTest(sandbox.NEEDS_ROOT)
     test.assertEqual(programs.missing_tools(), [], "run deploy/dependencies --full")

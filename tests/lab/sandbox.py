@@ -30,7 +30,7 @@ ACCOUNTS = {"root": 0, "sshd": 105, "etcd": 901, "admin": 1234, "etcd-warden": S
 OPERATOR = "admin"
 HOME = Path("/home", OPERATOR)
 
-# The etcd, the etcd-warden and the accounts of the real machine do not count.
+# Hides the real host's etcd, etcd-warden and accounts.
 OWN_FILES = """
 for each in /etc /usr; do
   mkdir -p $own/upper$each $own/work$each

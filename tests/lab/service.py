@@ -80,7 +80,7 @@ class Warden:
         return self.name
 
     def set_up(self, *edits: Edit, like: "Warden | None" = None) -> Result:
-        """Runs `init`. With `like`, the key of the manifests is that of another etcd-warden."""
+        """Runs `init`. With `like`, it shares that etcd-warden's manifest signing key."""
         cluster, installation = self._cluster, self._cluster.installation
         if like:
             key = self.files / "manifest.key"
@@ -88,7 +88,7 @@ class Warden:
             shutil.chown(self.machine.path(key), group=SERVICE_USER)
         flags = [f"--cluster={CLUSTER}", *self._destination.init_flags]
         flags += [f"--directory={VOLUME}"] * self._is_image
-        # On the machine of a member, the program is meant to find etcd and its certificates.
+        # On a member's host, `init` must discover etcd and its certificates.
         connection = cluster.client_flags(cluster.members[:1] if self.member else cluster.members)
         login = [each for each in connection if each.startswith("--user")]
         result = self.run("init", *flags, *(login if self.member else connection))

@@ -134,9 +134,9 @@ class World:
             warden.run("backup", "adopt")
 
     def repair(self) -> None:
-        """Makes the cluster whole by hand, after all faults have ended."""
+        """Repairs the cluster manually, after all faults have ended."""
         self.cluster.repair()
-        # After a long cut, the connections of a member can stay silent for minutes.
+        # After a long partition, a member's connections can stay silent for minutes.
         for member in self.witness.await_writes(set(self.cluster.members), 30):
             with self.lasting("member-killed"):
                 member.kill()

@@ -39,7 +39,7 @@ compare_keys() {
 }
 
 # Usage: compare_directory DATA-DIR MARK [FIELDS]
-# Starts an etcd on restored data of `prod` and compares it.
+# Starts etcd on data that was restored from `prod`, and compares it with the log.
 compare_directory() { compare_restored prod "$@"; }
 
 # Usage: compare_restored LOG DATA-DIR MARK [FIELDS]
@@ -60,14 +60,14 @@ cluster_id() {
   printf '%x\n' "$(gateway "$1" maintenance/status '{}' | jq --raw-output .header.cluster_id)"
 }
 
-# Usage: compare_planned_members PLAN. The plan must know the cluster `trio` as etcdctl listed it.
+# Usage: compare_planned_members PLAN. The plan must list the members of `trio` as etcdctl did.
 compare_planned_members() {
   diff <(cat logs/trio-id logs/trio-members) <(jq --raw-output '.snapshot | .cluster_id,
     (.members | sort_by(.name)[] | "\(.id) \(.name) \(.peer_urls[]) \(.learner)")' "$1") &&
     echo "the plan has the id and the members that etcd reported"
 }
 
-# Member 3 of `trio` must be a voter with a new id, and the other members must be unchanged.
+# Member 3 of `trio` must be a voting member with a new ID, and the others must be unchanged.
 compare_replaced_members() {
   local members old_id
   members=$(list_members 1) && old_id=$(awk '$2 == "etcd-3" { print $1 }' logs/trio-members) &&
@@ -76,7 +76,7 @@ compare_replaced_members() {
 }
 
 # Usage: compare_cluster LOG MARK MEMBER...
-# The members must be all voters of one cluster, have the keys of the log, and accept a write.
+# The members must be all voting members of one cluster, have the logged keys, and accept a write.
 compare_cluster() {
   local member
   for member in "${@:3}"; do
@@ -125,10 +125,10 @@ compare_old_data() {
   ! comm -23 logs/old-databases <(database_sums "machines/$1") | grep . && echo "the old data is kept"
 }
 
-# Usage: urls_in FILE. Prints the URLs in a file that `init` has written on the machine `installed`.
+# Usage: urls_in FILE. Prints the URLs in a file that `init` wrote on the host `installed`.
 urls_in() { sed -n 's/^ *- url: //p' "machines/installed/etc/etcd-warden/$1"; }
 
-# Usage: scrape_discovered URL. Prints the page of the first target of a discovery, as Prometheus gets it.
+# Usage: scrape_discovered URL. Scrapes the first discovered target, as Prometheus would.
 scrape_discovered() {
   local target
   target=$(curl --silent --show-error --fail "$1" | jq --exit-status --raw-output '.[0]

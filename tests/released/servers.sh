@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The servers of a record, for check-released and recorder/store-data. The caller sets the variables
-# below, has the array `pids` of processes to end, and works in the directory `place`.
+# Starts and stops servers for check-released and recorder/store-data. The caller sets the variables
+# below, kills the processes in the array `pids` on exit, and runs in the directory `place`.
 : "${here:?}" "${commit:?}" "${place:?}" "${seen:?}" "${WARDEN:?}" "${ETCD:?}"
 
 # Plans and journals contain peer URLs, so the ports cannot be chosen freely. Each record has its own
@@ -20,7 +20,7 @@ ctl() { ETCDCTL_API=3 ETCDCTL_ENDPOINTS=$(client_url "$1") etcdctl --command-tim
 # Usage: gateway MEMBER PATH JSON
 gateway() { curl --silent --show-error --fail --max-time 60 --data "$3" "$(client_url "$1")/v3/$2"; }
 
-# Repeats a shell command until it succeeds, for two minutes at most, and while no server has ended.
+# Repeats a shell command until it succeeds, and fails after two minutes or if a server exits.
 wait_for() {
   local pid end=$((SECONDS + 120))
   until eval "$1" >/dev/null 2>&1; do
@@ -80,7 +80,7 @@ start_trio() {
   wait_for_etcd 1 && wait_for_etcd 2
 }
 
-# Runs `member replace` for member 3 of `trio` in the place of this shell: call it in a subshell.
+# Runs `member replace` for member 3 of `trio` with exec, so call it in a subshell.
 exec_replace() {
   exec "$WARDEN" member replace etcd-3 --manifests-dir trio/kubernetes/manifests --yes \
     --endpoints "$(client_url 1),$(client_url 2)" --command-timeout 30s --timeout 2m "$@"
@@ -98,7 +98,7 @@ client_urls() {
   for member; do client_url "$member"; done | paste --serial --delimiters ,
 }
 
-# Usage: boot MACHINE. Starts the machine whose files are in machines/MACHINE: see `machine`.
+# Usage: boot MACHINE. Starts the host whose files are in machines/MACHINE: see `machine`.
 boot() {
   rm -f "machines/$1/ready"
   start "machine-$1" unshare --mount --pid "$here/machine" "$place/machines/$1" \
@@ -106,34 +106,34 @@ boot() {
   wait_for "test -e machines/$1/ready"
 }
 
-# Usage: on MACHINE PROGRAM ARGUMENTS... The program under test has the name etcd-warden there.
+# Usage: on MACHINE PROGRAM ARGUMENTS... There, etcd-warden is the binary under test.
 on() {
   local spaces=/proc/${pid_of[machine-$1]:?}/ns
   nsenter --mount="$spaces/mnt" --pid="$spaces/pid_for_children" \
     env --chdir "$place" --unset ETCDCTL_ENDPOINTS "PATH=/usr/local/sbin:$PATH" "${@:2}" 9<&-
 }
 
-# Usage: recover_on MACHINE FLAGS... The members 1 to 3 are among those of every machine.
+# Usage: recover_on MACHINE FLAGS... Every host's cluster includes members 1 to 3.
 recover_on() {
   on "$1" etcd-warden recover --endpoints "$(client_urls 1 2 3)" --yes --timeout 2m \
     --report "$seen/$1/report.txt" "${@:2}"
 }
 
-# awaited.json counts for a day. So its copy gets the time of now.
+# awaited.json expires after a day, so this sets the copy's timestamp to now.
 # Usage: renew_awaited MACHINE
 renew_awaited() {
   sed -i -E "s/(\"since\": *\")[^\"]*/\1$(date --utc +%FT%T.%3NZ)/" \
     "machines/$1"/var/lib/etcd-warden-recover/*/awaited.json
 }
 
-# Usage: unpack_many MACHINE. An entry of .summary counts only while its manifest has the same inode,
+# Usage: unpack_many MACHINE. An entry in .summary is valid only while its manifest has the same inode,
 # and a new tmpfs gives the same inodes each time.
 unpack_many() {
   mkdir -p many && on "$1" mount --no-mtab -t tmpfs tmpfs many &&
     on "$1" tar --extract --no-same-owner --file many.tar.xz --directory many
 }
 
-# Usage: begin NAME COMMAND... Runs a function in the background. `finish NAME` has its exit code.
+# Usage: begin NAME COMMAND... Runs a function in the background. `finish NAME` returns its exit code.
 begin() {
   "${@:2}" >"$seen/$1.log" 2>&1 9<&- &
   pid_of[$1]=$!
@@ -147,7 +147,7 @@ restore_into() {
     warden restore run --plan "$1.json" --member etcd-0
 }
 
-# The listen address of a daemon that runs beside the one of check-released.
+# The listen address of a daemon that runs next to check-released's own.
 daemon_address() { echo "$address:22421"; }
 
 # Prints what this daemon reports about its cluster after a scrape.

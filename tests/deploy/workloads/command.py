@@ -1,4 +1,4 @@
-"""The command line of both labs: boot and play, keep a lab alive, or play in one that is kept."""
+"""The command line of both labs: run disasters in a new lab, keep one running, or reuse it."""
 
 import argparse
 import fcntl
@@ -24,7 +24,7 @@ from lab.waiting import LabError
 
 BINARY = Path(os.environ.get("WARDEN_BINARY", ROOT / "build" / "dev" / "etcd-warden"))
 
-# The first machine is the operator's. Its PATH has the folder `bin` of the state.
+# The first host is the operator's. Its PATH includes `bin` in the state directory.
 Boot = Callable[[argparse.Namespace], AbstractContextManager[list[Machine]]]
 MakePlace = Callable[[Path, list[Machine], str], Place]
 
@@ -34,17 +34,17 @@ def parser_for(name: str, description: str, layouts: Sequence[str]) -> argparse.
     add = parser.add_argument
     add("--layout", nargs="+", choices=layouts, default=layouts, help="default: all")
     add("--disaster", nargs="+", choices=DISASTERS, help="default: all that suit the layout")
-    add("--binary", type=Path, default=BINARY, help="default: $WARDEN_BINARY, or that of build/dev")
+    add("--binary", type=Path, default=BINARY, help="default: $WARDEN_BINARY, or the dev build")
     add("--state", type=lambda text: Path(text).resolve(), default=ROOT / "build" / name,
         help="the directory for all files and logs")  # fmt: skip
     mode = parser.add_mutually_exclusive_group().add_argument
-    mode("--keep", action="store_true", help="only boot the lab, and keep it until it is ended")
+    mode("--keep", action="store_true", help="only boot the lab, and keep it running")
     mode("--replay", action="store_true",
-         help="play in the lab that is kept, and stop at the first failure")  # fmt: skip
+         help="use the lab from --keep, and stop at the first failure")  # fmt: skip
     mode("--prepare", action="store_true",
          help="like --replay, but only print the first command under test")  # fmt: skip
     mode("--refresh", action="store_true",
-         help="only give the lab that is kept the program anew, and its image")  # fmt: skip
+         help="only update the binary and the image in the lab from --keep")  # fmt: skip
     return parser
 
 
@@ -74,7 +74,7 @@ def _gets_lock(file: IO[str]) -> bool:
 
 @contextmanager
 def _kept_machines(state: Path) -> Iterator[list[Machine]]:
-    """Only while their owner locks the marker do the ids of the processes mean these machines."""
+    """The saved PIDs are valid only while the process that booted the lab locks the marker."""
     absent = LabError(f"no lab is ready in {state}: start one with --keep")
     if not (state / "machines.json").exists():
         raise absent
@@ -87,7 +87,7 @@ def _kept_machines(state: Path) -> Iterator[list[Machine]]:
 
 
 def _install_binary(arguments: argparse.Namespace) -> None:
-    """A copy, so that a build can go on meanwhile."""
+    """Copies the binary, so that it can be rebuilt during the run."""
     if not arguments.binary.is_file():
         raise LabError(f"{arguments.binary} is not built; name another program with --binary")
     copy = arguments.state / "bin" / "etcd-warden"

@@ -1,4 +1,4 @@
-"""The machines of the StatefulSet lab: nodes, a bucket, and an operator who reaches no pod."""
+"""The StatefulSet lab's hosts: nodes, a bucket, and an operator's host with no route to pods."""
 
 import argparse
 import shutil
@@ -43,7 +43,7 @@ def boot(arguments: argparse.Namespace) -> Iterator[list[Machine]]:
 
 
 def provide_image(state: Path, nodes: Sequence[Machine]) -> str:
-    """Gives the nodes an image of the program. Returns its tag."""
+    """Loads an etcd-warden image into the nodes. Returns its tag."""
     tag, images = tag_of(state), ("ctr", "--namespace=k8s.io", "images")
     name = f"{REPOSITORY}:{tag}"
     if lacking := [node for node in nodes if name not in node.must(*images, "list", "--quiet")]:

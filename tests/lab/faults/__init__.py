@@ -1,4 +1,4 @@
-"""The catalogue of faults. To add one, derive a dataclass from Fault and add it to FAULTS."""
+"""The list of faults. To add one, derive a dataclass from Fault and add it to FAULTS."""
 
 from lab.faults import clusters, destinations, members, services
 from lab.faults.base import Fault

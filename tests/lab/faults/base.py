@@ -33,7 +33,7 @@ class Fault(Choice):
     is_erratic: ClassVar[bool] = False
     # No write of a client fails for long, so only etcd-warden can tell the operator of the fault.
     is_quiet: ClassVar[bool] = False
-    # The cluster continues with other data, so the step has no other fault and no action.
+    # The cluster continues with a different history, so the step has no other fault and no action.
     forks_history: ClassVar[bool] = False
 
     @classmethod
@@ -49,7 +49,7 @@ class Fault(Choice):
         return {}
 
     def apply(self, world: World) -> Iterator[None]:
-        """Begins the fault, yields, and ends it. World.repair then mends the cluster."""
+        """Begins the fault, yields, and ends it. World.repair then repairs the cluster."""
         raise NotImplementedError
 
 

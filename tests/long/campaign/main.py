@@ -19,18 +19,18 @@ from long.campaign.plan import Plan
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="tests/run --campaign",
-        description="Plays random faults against real servers and checks what etcd-warden claims. "
-        "Without --seed and --minutes, plays the fixed seeds of the default test.",
+        description="Injects random faults into real clusters and checks what etcd-warden reports. "
+        "Without --seed and --minutes, runs the default test's fixed seeds.",
     )
     add = parser.add_argument
-    add("--seed", type=int, action="append", default=[], help="play this seed; can be repeated")
-    add("--minutes", type=float, default=0, help="begin new random seeds for so many minutes")
+    add("--seed", type=int, action="append", default=[], help="run this seed; can be repeated")
+    add("--minutes", type=float, default=0, help="keep starting random seeds for this long")
     add("--recover", action="store_true", help="damage the cluster, and call only `recover --yes`")
-    add("--jobs", type=int, default=1, help="play so many seeds at once (default: 1)")
+    add("--jobs", type=int, default=1, help="number of concurrent seeds (default: 1)")
     add("--binary", type=Path, help="default: $WARDEN_BINARY, or build/dev/etcd-warden")
-    add("--strict", action="store_true", help="count known faults as failures and print them")
+    add("--strict", action="store_true", help="count known bugs as failures and print them")
     add("--keep", action="store_true", help="also keep the logs of seeds that pass")
-    add("--show", action="store_true", help="print the plan of each --seed without playing it")
+    add("--show", action="store_true", help="print the plan of each --seed without running it")
     return parser
 
 

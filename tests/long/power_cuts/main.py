@@ -1,4 +1,4 @@
-"""Damages data directories as a power cut does, and counts how often the data comes back."""
+"""Damages data directories as a power cut does, and counts how often the data is recovered."""
 
 import argparse
 import shutil
@@ -15,7 +15,7 @@ from long.power_cuts.methods import BBOLT, BINARY, OTHERS, OURS, Outcome, Result
 
 METHODS = OTHERS | OURS
 REQUIRED_RATE = 0.8
-CASES_FOR_A_RATE = 100  # fewer vary too much
+CASES_FOR_A_RATE = 100  # smaller samples vary too much
 
 
 def attempt(case: Case, method: str) -> Result | None:
