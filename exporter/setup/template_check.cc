@@ -11,7 +11,7 @@
 namespace warden::setup {
 namespace {
 
-// The variables of Prometheus and vmalert. The chart's _template_check.tpl repeats this list.
+// Prometheus and vmalert define these. The chart's _template_check.tpl repeats the list.
 constexpr std::string_view kTemplateVariables =
     "$ $labels $value $externalLabels $externalURL "
     "$activeAt $alertID $expr $for $groupID $interval $isPartial $type";
