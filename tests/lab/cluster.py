@@ -1,4 +1,4 @@
-"""The members of etcd, each on its own machine, and the repairs that an operator makes by hand."""
+"""etcd members, each on its own host, and an operator's manual repairs."""
 
 import json
 import shutil
@@ -8,7 +8,7 @@ from typing import Any
 
 from lab import aging, credentials, sandbox
 from lab.disk import Disk
-from lab.gateway import LONG_TIMEOUT, EtcdError, Gateway
+from lab.gateway import LONG_TIMEOUT, EtcdClient, EtcdError
 from lab.installation import FIRST_HOST, Installation
 from lab.installers import INSTALLERS
 from lab.installers.base import Node
@@ -38,10 +38,10 @@ class Member:
     def __repr__(self) -> str:
         return self.name
 
-    def connect(self) -> Gateway:
+    def connect(self) -> EtcdClient:
         host, port = self._installer.gateway_address(self.machine)
         network = self.machine.network if host == "127.0.0.1" else nullcontext
-        return Gateway(host, self._cluster.tls, self._cluster.password, network, port)
+        return EtcdClient(host, self._cluster.tls, self._cluster.password, network, port)
 
     def _node(self, initial_cluster: str, state: str) -> Node:
         installation = self._cluster.installation
@@ -96,7 +96,7 @@ class Cluster:
         self.tls = credentials.client_context() if installation.tls else None
         self.password: str | None = None
         self.flags = {
-            # Few heartbeats save processor time, and a busy machine causes no elections.
+            # Few heartbeats save CPU time, and a busy host causes no elections.
             "heartbeat-interval": "400",
             "election-timeout": "2000",
             "max-txn-ops": "1000",
@@ -205,7 +205,7 @@ class Cluster:
             member.configure(peers, "existing")
 
             def has_joined(member: Member = member) -> int:
-                member.start()  # etcd ends if it asks a peer that does not know the change yet
+                member.start()  # etcd exits if it asks a peer that does not know the change yet
                 return member.connect().revision()
 
             wait_until(has_joined, START_LIMIT, f"the new {member.name} answers", interval=1)

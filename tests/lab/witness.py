@@ -5,17 +5,16 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from random import Random
-from typing import Any
 
 from lab.attempts import NOTICE_TIME, Attempt, was_blocked, was_writable
 from lab.cluster import Cluster, Member
-from lab.gateway import LONG_TIMEOUT, TIMEOUT, EtcdError, Gateway, encode
+from lab.gateway import TIMEOUT, EtcdClient, EtcdError
 from lab.history import Acknowledgement, Change, Delete, History, Put, State, describe_difference
 from lab.sandbox import LOGS
 from lab.waiting import LabError, wait_until
 
 WRITES_PER_SECOND = 5  # of all members together
-SHORT_LIFE, LONG_LIFE = 5, 30 * 86400
+SHORT_TTL, LONG_TTL = 5, 30 * 86400
 STEADY_TIME = 3.0
 LIMIT = 60
 # The witness keeps changing the keys with these prefixes.
@@ -24,15 +23,7 @@ BUSY_PREFIXES = (b"/plain/", b"/pair/", b"/short/", b"/long/", b"/large/")
 LEDGER = Put(b"/ledger", b"ledger-of-the-witness;" * 400)
 
 
-def _operation(change: Change) -> Any:
-    key = encode(change.key)
-    if isinstance(change, Put):
-        return {"request_put": {"key": key, "value": encode(change.value), "lease": change.lease}}
-    end = change.key[:-1] + bytes([change.key[-1] + 1]) if change.is_prefix else b""
-    return {"request_delete_range": {"key": key, "range_end": encode(end)}}
-
-
-def describe_restored(gateway: Gateway, expected: State, revision: int) -> str | None:
+def describe_restored(gateway: EtcdClient, expected: State, revision: int) -> str | None:
     """How the keys that a restored etcd has at this revision differ from the log."""
     try:
         return describe_difference(expected, gateway.state(revision))
@@ -40,11 +31,11 @@ def describe_restored(gateway: Gateway, expected: State, revision: int) -> str |
         if "has been compacted" not in str(error):
             raise
     # The restore has raised the revision, so only the present can be read.
-    lasting = [
+    durable = [
         {key: record for key, record in state.items() if not key.startswith(b"/short/")}
         for state in (expected, gateway.state(0))
     ]
-    return describe_difference(*lasting)
+    return describe_difference(*durable)
 
 
 class Witness:
@@ -57,7 +48,7 @@ class Witness:
         self.attempts: dict[Member, list[Attempt]] = {member: [] for member in cluster.members}
         self._gateways = {member: member.connect() for member in cluster.members}
         self._sent: list[Sequence[Change]] = []  # the transactions, also those without an answer
-        self._turns = {each: threading.Lock() for each in [*cluster.members, None]}
+        self._locks = {each: threading.Lock() for each in [*cluster.members, None]}
         self._log = (LOGS / "witness.log").open("a", buffering=1)
 
     def start(self) -> None:
@@ -66,7 +57,7 @@ class Witness:
         state = gateway.state(revision)
         self.histories = [History(base=revision, origin=revision, origin_state=state)]
         leased = {record.lease for record in state.values()} - {0}
-        self.leases = {lease: gateway.lease_life(lease) for lease in leased}
+        self.leases = {lease: gateway.lease_ttl(lease) for lease in leased}
         self.write(gateway, [LEDGER])
         for member in self._cluster.members:
             threading.Thread(target=self._keep_writing, args=[member], daemon=True).start()
@@ -79,26 +70,27 @@ class Witness:
     def history_at(self, moment: float) -> History:
         return [each for each in self.histories if each.begins <= moment][-1]
 
-    def write(self, gateway: Gateway, changes: Sequence[Change], timeout: float = TIMEOUT) -> None:
+    def write(
+        self, gateway: EtcdClient, changes: Sequence[Change], timeout: float = TIMEOUT
+    ) -> None:
         """Writes one revision: a single put as it is, and everything else as a transaction."""
-        operations = [_operation(change) for change in changes]
         sent = time.time()
         if len(changes) == 1 and isinstance(changes[0], Put):
-            answer = gateway.call("kv/put", timeout, **operations[0]["request_put"])
+            response = gateway.put(changes[0], timeout)
         else:
             self._sent.append(changes)
-            answer = gateway.call("kv/txn", timeout, success=operations)
-            results = [each.get("response_delete_range") for each in answer["responses"]]
+            response = gateway.txn(changes, timeout)
+            results = [each.get("response_delete_range") for each in response["responses"]]
             if all(each is not None and "deleted" not in each for each in results):
                 return  # nothing was deleted, so there is no new revision
-        done = Acknowledgement(int(answer["header"]["revision"]), sent, time.time())
+        done = Acknowledgement(int(response["header"]["revision"]), sent, time.time())
         self.history.acknowledge(done, changes)
         first = f"{type(changes[0]).__name__} {changes[0].key.decode()}"
         self._log.write(
             f"{done.answered:.3f} revision {done.revision}: {first} of {len(changes)}\n"
         )
 
-    def write_with_lease(self, gateway: Gateway, key: bytes, seconds: int) -> None:
+    def write_with_lease(self, gateway: EtcdClient, key: bytes, seconds: int) -> None:
         lease = int(gateway.call("lease/grant", TTL=seconds)["ID"])
         self.leases[lease] = seconds
         self.write(gateway, [Put(key, b"leased", lease)])
@@ -107,7 +99,7 @@ class Witness:
         random = Random(f"{self._seed}/{member.name}")
         gateway = self._gateways[member]
         while True:
-            with self._turns[member]:
+            with self._locks[member]:
                 sent, error = time.time(), None
                 try:
                     self.write(gateway, [self._random_put(random)])
@@ -124,16 +116,16 @@ class Witness:
     def _random_put(random: Random) -> Put:
         return Put(b"/plain/%d" % random.randrange(50), random.randbytes(random.randrange(40)))
 
-    def _write_something_else(self, gateway: Gateway, random: Random) -> None:
+    def _write_something_else(self, gateway: EtcdClient, random: Random) -> None:
         chance, number = random.random(), random.randrange(1000)
         if chance < 0.1:
             deleted = Delete(self._random_put(random).key)
             pair = [Put(b"/pair/%d/%d" % (number % 5, side), b"%d" % number) for side in (0, 1)]
             self.write(gateway, [*pair, deleted])
         elif chance < 0.14:
-            self.write_with_lease(gateway, b"/short/%d" % number, SHORT_LIFE)
+            self.write_with_lease(gateway, b"/short/%d" % number, SHORT_TTL)
         elif chance < 0.16:
-            self.write_with_lease(gateway, b"/long/%d" % number, LONG_LIFE)
+            self.write_with_lease(gateway, b"/long/%d" % number, LONG_TTL)
         elif chance < 0.165:
             self.write(gateway, [Put(b"/large/%d" % (number % 2), random.randbytes(200_000))])
 
@@ -145,7 +137,7 @@ class Witness:
         while True:
             history, newest = self.history, self.history.newest
             time.sleep(2)  # most gaps are writes whose answers are on their way
-            with self._turns[None], suppress(EtcdError):
+            with self._locks[None], suppress(EtcdError):
                 if history is self.history:
                     # Leases also expire while no write succeeds.
                     self._fill_gaps(
@@ -171,21 +163,21 @@ class Witness:
             sent = [list(each) for each in self._sent if puts and set(puts) <= set(each)]
             self.history.changes[gap] = sent[-1] if sent else list(puts)
 
-    def connect(self) -> Gateway:
+    def connect(self) -> EtcdClient:
         """Connects to the undamaged member that acknowledged a write most recently."""
 
         def last_success(member: Member) -> float:
             return max((each.ended for each in self.attempts[member] if not each.error), default=0)
 
-        whole = [member for member in self.attempts if not member.is_damaged]
-        return max(whole, key=last_success).connect()
+        undamaged = [member for member in self.attempts if not member.is_damaged]
+        return max(undamaged, key=last_success).connect()
 
     def compact(self) -> None:
         revision = self.history.newest
         with suppress(EtcdError):
             self._fill_gaps(revision)
         try:
-            self.connect().call("kv/compaction", LONG_TIMEOUT, revision=revision, physical=True)
+            self.connect().compact(revision)
         except EtcdError as error:
             if "has been compacted" not in str(error):
                 raise
@@ -194,8 +186,8 @@ class Witness:
     def paused(self) -> Iterator[None]:
         """Stops the writes for a restore of the cluster. Call `fork` before they continue."""
         with ExitStack() as stack:
-            for turn in self._turns.values():
-                stack.enter_context(turn)
+            for lock in self._locks.values():
+                stack.enter_context(lock)
             with suppress(EtcdError):
                 self._fill_gaps(self.connect().revision())
             yield
@@ -238,18 +230,18 @@ class Witness:
     def settle(self, since: float) -> set[Member]:
         """Waits until each member takes all writes or none. Returns those that take all."""
 
-        def is_working(log: list[Attempt]) -> bool:
+        def is_writable(log: list[Attempt]) -> bool:
             first = log[-1].sent - STEADY_TIME
             return first >= since and was_writable(log, first, log[-1].sent)
 
         def is_steady() -> bool:
-            working = {each for each, log in self.attempts.items() if is_working(log)}
-            return working | self.blocked_lately() == set(self.attempts)
+            writable = {each for each, log in self.attempts.items() if is_writable(log)}
+            return writable | self.blocked_lately() == set(self.attempts)
 
         self._await_attempts(since)
         with suppress(LabError):  # a member can alternate for as long as a fault lasts
             wait_until(is_steady, 2 * NOTICE_TIME, "the members are steady")
-        return {each for each, log in self.attempts.items() if is_working(log)}
+        return {each for each, log in self.attempts.items() if is_writable(log)}
 
     def is_writing(self) -> bool:
         """Whether a write has succeeded in the last seconds."""

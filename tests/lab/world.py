@@ -28,7 +28,7 @@ class Event:
 
     tags: set[str]
     begins: float
-    has_begun: float = 0  # some faults need time to begin
+    active_since: float = 0  # some faults need time to begin
     ends: float = math.inf
 
 
@@ -92,7 +92,7 @@ class World:
 
     def settle(self) -> set[Member]:
         """Waits for the effect of the newest event. Returns the members that take writes."""
-        times = [each.has_begun if each.ends == math.inf else each.ends for each in self.events]
+        times = [each.active_since if each.ends == math.inf else each.ends for each in self.events]
         return self.witness.settle(max(times, default=0))
 
     def record(self, *tags: str) -> Event:
@@ -134,9 +134,9 @@ class World:
             warden.run("backup", "adopt")
 
     def repair(self) -> None:
-        """Makes the cluster whole by hand, after all faults have ended."""
+        """Repairs the cluster manually, after all faults have ended."""
         self.cluster.repair()
-        # After a long cut, the connections of a member can stay silent for minutes.
+        # After a long partition, a member's connections can stay silent for minutes.
         for member in self.witness.await_writes(set(self.cluster.members), 30):
             with self.lasting("member-killed"):
                 member.kill()

@@ -8,7 +8,7 @@ from enum import StrEnum
 from pathlib import Path
 
 from lab import ROOT
-from lab.gateway import ALL_KEYS, EtcdError, Gateway
+from lab.gateway import ALL_KEYS, EtcdClient, EtcdError
 from lab.history import describe_difference
 from lab.process import environment
 from lab.programs import etcd_programs
@@ -134,7 +134,7 @@ def _restore(case: Case, snapshot: Path, data_dir: Path, *flags: str) -> Result:
     return restart(case, data_dir)
 
 
-def _compare(case: Case, client: Gateway) -> Result:
+def _compare(case: Case, client: EtcdClient) -> Result:
     revision = client.revision()
     detail = f"revision {revision} of {case.acknowledged}"
     if not client.call("kv/range", count_only=True, **ALL_KEYS).get("count"):
@@ -151,7 +151,7 @@ def _compare(case: Case, client: Gateway) -> Result:
         if difference:
             return Result(Outcome.WRONG, f"{detail}: at {each}, {difference}")
     for lease in {record.lease for record in case.history.state(revision).values()} - {0}:
-        if not client.lease_life(lease):
+        if not client.lease_ttl(lease):
             return Result(Outcome.WRONG, f"{detail}: lease {lease:x} is missing")
     outcome = Outcome.ALL if revision == case.acknowledged else Outcome.EARLIER
     return Result(outcome, detail, revision)
