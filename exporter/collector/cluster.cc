@@ -5,6 +5,7 @@
 #include "exporter/base/text.h"
 #include "exporter/collector/render.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/etcd/shared_address.h"
 #include "exporter/metrics/labels.h"
 
 namespace warden::collector {
@@ -99,7 +100,7 @@ int CountUnknownEndpoints(const etcd::ClusterView& view, const KnownMembers& kno
 // where the member gave an IP address) may stand for any one member, so an outage makes no blind
 // spots of members that were covered before. A member that never started has no address to cover.
 int CountUncovered(const etcd::ClusterView& view, const MemberList& members,
-                   const std::set<std::uint64_t>& reached) {
+                   const std::set<std::uint64_t>& reached, const diagnosis::Verdict& verdict) {
   int unidentified = 0;
   for (const EndpointView& endpoint : view.endpoints) {
     // A discovered endpoint is that of a member, or of one that was removed since.
@@ -108,7 +109,13 @@ int CountUncovered(const etcd::ClusterView& view, const MemberList& members,
     if (std::ranges::none_of(members, is_there)) ++unidentified;
   }
   const auto is_uncovered = [&](const Member& member) {
-    const auto is_its = [&](const EndpointView& each) { return Advertises(member, each); };
+    // On k0s, all members advertise loopback, and no other endpoint could reach them.
+    const diagnosis::MemberVerdict* judged = verdict.Find(member.id);
+    const bool is_hidden = judged != nullptr && judged->is_hidden;
+    const auto is_its = [&](const EndpointView& each) {
+      return Advertises(member, each) &&
+             (is_hidden || !etcd::RespondsAtSharedAddress(each, members));
+    };
     return !member.client_urls.empty() && !reached.contains(member.id) &&
            std::ranges::none_of(view.endpoints, is_its);
   };
@@ -141,7 +148,7 @@ void RenderMembership(Page& page, const Label& cluster, const Subject& subject) 
   }
   page.Gauge("cluster_client_urls_uncovered",
              "Members that are not monitored because no endpoint reaches them.",
-             CountUncovered(subject.view, members, reached), {cluster});
+             CountUncovered(subject.view, members, reached, verdict), {cluster});
   const auto& endpoints = subject.view.endpoints;
   if (std::any_of(endpoints.begin(), endpoints.end(),
                   [](const EndpointView& endpoint) { return endpoint.status.ok(); })) {

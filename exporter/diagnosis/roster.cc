@@ -289,14 +289,17 @@ void FindMembers(Context& context) {
   for (const ObservedMember& observed : context.members) {
     MemberVerdict& member = observed.member;
     if (observed.endpoint_view != nullptr) continue;
-    // Another server may answer at its address.
+    const MemberState for_peers = AskPeers(context, member);
+    // Another server may answer at its address. Behind a Service, that is normal.
     const bool is_displaced = std::ranges::any_of(evidence.view.endpoints, [&](const auto& each) {
-      return etcd::Advertises(*member.listed, each) && !etcd::IsAmbiguousRefusal(each, members);
+      if (!etcd::Advertises(*member.listed, each) || etcd::IsAmbiguousRefusal(each, members))
+        return false;
+      return !etcd::RespondsAtSharedAddress(each, members) ||
+             for_peers == MemberState::kUnreachable;
     });
     const bool is_hidden = IsHiddenByDesign(*member.listed);
     // A silent endpoint may be this member's, or that of a removed member. Do not guess if a peer
     // is connected to the member, or if its own address is about to be tried.
-    const MemberState for_peers = AskPeers(context, member);
     const bool may_be_down =
         for_peers != MemberState::kWorks && !WillBeDialled(evidence, *member.listed);
     if (member.listed->name.empty() || (is_displaced && !is_hidden) ||

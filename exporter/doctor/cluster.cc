@@ -10,6 +10,7 @@
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/etcd/rights.h"
+#include "exporter/etcd/shared_address.h"
 #include "exporter/health/overview.h"
 
 namespace warden::doctor {
@@ -77,11 +78,15 @@ Finding CheckEndpoint(const EndpointView& endpoint, const ClusterFacts& facts) {
 }
 
 // Whether a configured endpoint leads to the member, or has its address.
-bool IsCovered(const etcd::Member& member, const etcd::ClusterView& view) {
+bool IsCovered(const health::Member& member, const etcd::MemberList& members,
+               const etcd::ClusterView& view) {
   return std::ranges::any_of(view.endpoints, [&](const EndpointView& endpoint) {
+    if (endpoint.discovered) return false;
     const auto who = etcd::IdentityOf(endpoint);
-    return !endpoint.discovered &&
-           ((who && who->member_id == member.id) || etcd::Advertises(member, endpoint));
+    if (who && who->member_id == member.id) return true;
+    // Members that listen only on loopback have a finding of their own.
+    return etcd::Advertises(*member.listed, endpoint) &&
+           (member.is_hidden || !etcd::RespondsAtSharedAddress(endpoint, members));
   });
 }
 
@@ -178,7 +183,7 @@ Findings CheckCoverage(const ClusterFacts& facts) {
   }
   Findings checks;
   for (const health::Member& member : facts.health.members) {
-    if (!member.listed || IsCovered(*member.listed, facts.view)) continue;
+    if (!member.listed || IsCovered(member, *members, facts.view)) continue;
     checks.push_back(JudgeUncovered(*member.listed, member.status.has_value(), facts));
   }
   const bool has_hidden =

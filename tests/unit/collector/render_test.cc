@@ -246,6 +246,24 @@ TEST(RenderCluster, SaysWhichMembersNoEndpointStandsFor) {
   EXPECT_EQ(uncovered(view), "0") << "reached, whatever the name";
 }
 
+TEST(RenderCluster, ASharedAddressCoversOnlyTheMemberThatResponds) {
+  const auto page_through = [](const std::string& url) {
+    etcd::ClusterView view = MakeView(3);
+    view.endpoints.resize(1);
+    view.endpoints[0].endpoint.url = url;
+    etcd::MemberList list = MakeList(3);
+    for (etcd::Member& member : list) member.client_urls = {url};
+    SetList(view, list);
+    return PageOf(view);
+  };
+  const std::string service = page_through("https://etcd.example:2379");
+  EXPECT_EQ(ValueOf(service, "cluster_client_urls_uncovered"), "2");
+  EXPECT_EQ(ValueOf(service, "finding", {"EtcdMemberNotCovered", R"(member="m2")"}), "1");
+  EXPECT_EQ(ValueOf(service, "finding", {"EtcdMemberUnreachable"}), "absent");
+  EXPECT_EQ(ValueOf(page_through("https://127.0.0.1:2379"), "cluster_client_urls_uncovered"), "0")
+      << "on k0s, no endpoint could be added";
+}
+
 TEST(RenderCluster, CountsDiscoveredEndpointsLikeConfiguredOnes) {
   etcd::ClusterView view = MakeView(3);
   view.endpoints[1].discovered = true;

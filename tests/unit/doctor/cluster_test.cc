@@ -108,6 +108,20 @@ TEST_F(ClusterCheck, NamesMembersThatNoEndpointReaches) {
   EXPECT_EQ(CheckCoverage(Facts()).front().severity, Severity::kError);
 }
 
+TEST_F(ClusterCheck, ASharedAddressCoversOnlyTheMemberThatResponds) {
+  etcd::MemberList list = MakeList(3);
+  view_.endpoints[0].endpoint.url = "https://etcd.example:2379";
+  for (etcd::Member& member : list) member.client_urls.push_back(view_.endpoints[0].endpoint.url);
+  testing::SetList(view_, list);
+  EXPECT_EQ(WorstOf(CheckCoverage(Facts())), Severity::kOk) << "each has its own endpoint";
+  FindAsDiscovered(1);
+  FindAsDiscovered(2);
+  EXPECT_EQ(CheckCoverage(Facts()).size(), 2U);
+  EXPECT_EQ(WorstOf(CheckCoverage(Facts())), Severity::kWarning);
+  config_.discover = true;
+  EXPECT_EQ(WorstOf(CheckCoverage(Facts())), Severity::kOk);
+}
+
 // It is one endpoint's trouble, and said there.
 TEST_F(ClusterCheck, DoesNotCallASilentEndpointsMemberUncovered) {
   FailStatus(view_.endpoints[2]);
