@@ -59,17 +59,24 @@ void RenderBackupProblems(metrics::Page& page, const BackupFacts& facts,
   AddBackups(assessed, facts);
   MergeUploadFailures(assessed.findings);
 
+  const auto is_found = [&](std::string_view alert) {
+    return std::ranges::count(assessed.findings, alert, &Finding::alert) > 0;
+  };
   diagnosis::AlertNames causes = diagnosis::ListRecentAlerts(incidents, catalogue.now);
   for (const std::string_view alert : {"EtcdBackupMissing", "EtcdBackupUnknown"}) {
-    const auto is_found = [&](const Finding& each) { return each.alert == alert; };
-    if (std::ranges::any_of(assessed.findings, is_found)) causes.insert(alert);
+    if (is_found(alert)) causes.insert(alert);
   }
   // A disk that is merely low explains no failure.
   if (catalogue.space &&
       disk::Assess(backup::BudgetOf(catalogue), *catalogue.space) == disk::Level::kFull) {
     causes.insert("EtcdBackupStoreLow");
   }
-  const diagnosis::AlertNames suppressed = diagnosis::ListConsequences(causes);
+  diagnosis::AlertNames suppressed = diagnosis::ListConsequences(causes);
+  // The rule takes an attempt without a backup for a failure, even if that backup has vanished.
+  const bool has_succeeded =
+      std::ranges::count(catalogue.jobs, backup::JobState::kSucceeded, &backup::Job::state) > 0;
+  if (has_succeeded && is_found("EtcdBackupMissing") && !is_found("EtcdBackupFailing"))
+    suppressed.insert("EtcdBackupFailing");
   collector::RenderSuppressed(page, catalogue.cluster, suppressed);
 
   for (const Finding& finding : assessed.findings) {

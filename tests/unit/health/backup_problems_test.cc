@@ -59,6 +59,19 @@ TEST(BackupProblems, AFullDiskExplainsAFailingUpload) {
   EXPECT_EQ(RenderFamily(backups.ToFacts("prod"), "problem"), Samples());
 }
 
+TEST(BackupProblems, VanishedBackupsAreNoFailureUntilAJobFails) {
+  testing::BackupsOf backups(0);
+  const auto is_suppressed = [&] {
+    const Samples samples = RenderFamily(backups.ToFacts("prod"), "alert_suppressed");
+    return Join(samples, "\n").find("EtcdBackupFailing") != std::string::npos;
+  };
+  EXPECT_FALSE(is_suppressed()) << "the first backup may be about to fail";
+  backups.jobs.emplace_back().state = backup::JobState::kSucceeded;
+  EXPECT_TRUE(is_suppressed());
+  backups.jobs.emplace_back().state = backup::JobState::kFailed;
+  EXPECT_FALSE(is_suppressed());
+}
+
 TEST(BackupProblems, AFailedBackupIsDescribedWithItsError) {
   testing::BackupsOf backups;
   backup::Job& job = backups.jobs.emplace_back();
