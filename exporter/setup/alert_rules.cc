@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <string_view>
 
 #include "exporter/base/json.h"
@@ -13,6 +14,9 @@
 
 namespace warden::setup {
 namespace {
+
+constexpr std::size_t kRuleFileBytesMax = 16 << 20;
+constexpr std::string_view kRunbookPath = "/docs/";
 
 std::string ReadRuleField(const config::TreeNode& node, std::string_view key) {
   const config::TreeNode* field = node.Find(key);
@@ -66,6 +70,29 @@ bool FiresWithoutDaemon(std::string_view alert) {
          alert == "EtcdWardenAbsent" || alert == "EtcdNoLeader";
 }
 
+// Returns the URL of the daemon that most runbook links point to. A single link proves nothing,
+// because it may come from an override.
+std::optional<std::string> FindLinkedDaemon(std::string_view rule_file) {
+  constexpr std::string_view kKey = "runbook_url: ";
+  std::map<std::string_view, int> counts;
+  int links = 0;
+  for (const std::string_view line : Split(rule_file, '\n')) {
+    std::string_view link = Trim(line);
+    if (!link.starts_with(kKey)) continue;
+    ++links;
+    link.remove_prefix(kKey.size());
+    // FormatRules quotes the links, and LinkRuleFileTo does not.
+    if (link.starts_with('"') && link.size() > 2) link = link.substr(1, link.size() - 2);
+    const std::size_t path = link.rfind(kRunbookPath);
+    if (!link.starts_with("http") || path == std::string_view::npos) continue;
+    if (HasOnly(link.substr(path + kRunbookPath.size()), "")) ++counts[link.substr(0, path)];
+  }
+  for (const auto& [url, count] : counts) {
+    if (2 * count > links) return std::string(url);
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::vector<std::string> RuleFileNames() {
@@ -103,10 +130,23 @@ std::string LinkRuleFileTo(const std::string& name, const std::string& daemon_ur
     constexpr std::string_view kLink = "      runbook_url: ";
     if (line.starts_with(kAlert)) alert = line.substr(kAlert.size());
     const bool is_replaced = line.starts_with(kLink) && !FiresWithoutDaemon(alert);
-    lines.push_back(is_replaced ? fmt::format("{}{}/docs/{}", kLink, daemon_url, alert)
+    lines.push_back(is_replaced ? fmt::format("{}{}{}{}", kLink, daemon_url, kRunbookPath, alert)
                                 : std::string(line));
   }
   return Join(lines, "\n");
+}
+
+Status KeepRunbookLinks(Files& files, const Files::Path& directory, PrometheusRules& rules) {
+  WARDEN_ASSIGN_OR_RETURN(
+      const auto installed,
+      IfPresent(files.ReadAll(directory / RuleFileNames().front(), kRuleFileBytesMax)));
+  const std::optional<std::string> daemon_url = FindLinkedDaemon(installed.value_or(""));
+  if (!daemon_url) return {};
+  for (PrometheusRule& rule : rules) {
+    if (rule.alert.empty() || FiresWithoutDaemon(rule.alert)) continue;
+    rule.annotations["runbook_url"] = fmt::format("{}{}{}", *daemon_url, kRunbookPath, rule.alert);
+  }
+  return {};
 }
 
 std::string FormatRules(const PrometheusRules& rules) {

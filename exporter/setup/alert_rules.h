@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/base/files.h"
 #include "exporter/base/result.h"
 
 namespace warden::setup {
@@ -33,6 +34,10 @@ Result<PrometheusRules> LoadBuiltInRules();
 
 // Returns a built-in rule file whose runbook links point to the daemon, which works offline.
 std::string LinkRuleFileTo(const std::string& name, const std::string& daemon_url);
+
+// If the rule files in `directory` link to a daemon's runbooks, as those from `init` do, gives
+// `rules` the same links.
+Status KeepRunbookLinks(Files& files, const Files::Path& directory, PrometheusRules& rules);
 
 // Returns the content of a rule file.
 std::string FormatRules(const PrometheusRules& rules);

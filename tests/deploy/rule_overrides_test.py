@@ -80,6 +80,33 @@ class RuleOverrides(unittest.TestCase):
             self.assert_same_rules(load(shipped.read_text()), load(written.read_text()))
             self.assertTrue(written.stat().st_mode & stat.S_IROTH)
 
+    def test_replacing_the_files_keeps_the_links_to_the_daemon(self):
+        def links_after(overrides):
+            self.output(self.generate(overrides, "--directory", self.directory))
+            return {
+                rule["alert"]: rule["annotations"]["runbook_url"]
+                for file in self.directory.glob("*.rules.yml")
+                for group in load(file.read_text())["groups"]
+                for rule in group["rules"]
+                if "alert" in rule
+            }
+
+        wiki = {"annotations": {"runbook_url": "https://wiki/docs/EtcdQuorumLost"}}
+        links_after({"alerts": {"EtcdQuorumLost": wiki}})
+        public = links_after({})
+        self.assertTrue(all(link.endswith(".md") for link in public.values()), public)
+
+        name = "etcd-warden.rules.yml"
+        from_init = ROOT / "tests/released/41ef69e/stored/machines/installed/etc/etcd-warden" / name
+        (self.directory / name).write_text(from_init.read_text())
+        for _ in range(2):
+            links = links_after({})
+            for alert in ("EtcdQuorumLost", "EtcdGrpcSlow"):
+                self.assertRegex(links[alert], rf"^http://127[\d.:]+/docs/{alert}$")
+            self.assertEqual(public["EtcdWardenDown"], links["EtcdWardenDown"])
+        links = links_after({"runbook_url": "https://wiki/%s"})
+        self.assertEqual("https://wiki/EtcdQuorumLost", links["EtcdQuorumLost"])
+
     def test_the_chart_and_the_command_agree(self):
         labels, url = {"team": "platform"}, "https://wiki.example.com/%s"
         for sites in (["tenant", "zone"], []):

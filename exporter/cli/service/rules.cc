@@ -20,8 +20,14 @@ struct RulesFlags {
   std::string directory;
 };
 
-Result<setup::PrometheusRules> LoadRulesWithOverrides(Files& files, const std::string& path) {
+Result<setup::PrometheusRules> LoadBaseRules(Files& files, const std::string& directory) {
   WARDEN_ASSIGN_OR_RETURN(setup::PrometheusRules rules, setup::LoadBuiltInRules());
+  if (!directory.empty()) WARDEN_RETURN_IF_ERROR(setup::KeepRunbookLinks(files, directory, rules));
+  return rules;
+}
+
+Result<setup::PrometheusRules> ApplyOverridesFile(Files& files, setup::PrometheusRules rules,
+                                                  const std::string& path) {
   if (path.empty()) return rules;
   WARDEN_ASSIGN_OR_RETURN(const std::string yaml, ReadTextFile(files, path, config::kFileBytesMax));
   return setup::ApplyRuleOverrides(std::move(rules), yaml, path);
@@ -41,7 +47,10 @@ Status WriteRuleFile(Files& files, const Files::Path& path, const std::string& c
 
 int RunRules(Console& console, const RulesFlags& flags) {
   PosixFiles files;
-  const Result<setup::PrometheusRules> rules = LoadRulesWithOverrides(files, flags.overrides);
+  Result<setup::PrometheusRules> rules = LoadBaseRules(files, flags.directory);
+  if (!rules.ok())
+    return ExitCode(console, rules.error().AndRemedy("--directory must be a readable directory"));
+  rules = ApplyOverridesFile(files, *std::move(rules), flags.overrides);
   if (!rules.ok()) return Fail(console, kUsage, rules.error());
   if (flags.directory.empty()) {
     console.out << setup::FormatRules(*rules);
