@@ -1,6 +1,7 @@
 // Alerts about backups and their copies.
 function(c, w, p)
   local newest = 'etcd_cluster:etcdwarden_backup_timestamp_seconds:max';
+  local attempted = 'etcd_cluster:etcdwarden_backup_last_attempt_timestamp_seconds:max';
   local copied = 'etcd_cluster_destination:etcdwarden_backup_copy_timestamp_seconds:max';
   local ageLimit = 'etcd_cluster:etcdwarden_backup_age_limit_seconds:max';
   local objective = 'etcd_cluster:etcdwarden_backup_objective_seconds:max';
@@ -15,6 +16,11 @@ function(c, w, p)
           record: newest,
           expr: '# The latest backup of any replica, or 0 if there is none.\n'
                 + w.max(w.last('backup_last_success_timestamp_seconds')),
+        },
+        {
+          record: attempted,
+          expr: '# The latest attempt of any replica, unless another problem would explain its failure.\n'
+                + w.max(w.last('backup_last_attempt_timestamp_seconds') + w.unlessSuppressed('EtcdBackupFailing')),
         },
         {
           record: copied,
@@ -44,7 +50,9 @@ function(c, w, p)
       severity: 'warning',
       'for': '15m',
       backup: true,
-      expr: '%s == 0' % newest,
+      // EtcdBackupLost reports the first day. This takes over a little earlier, so that there is no gap.
+      expr: '%s == 0' % newest
+            + (if c.allAlerts then '' else '\nunless max_over_time(%s[%s]) > 0' % [newest, w.window('23h')]),
       summary: '%s has no backup' % w.clusterName,
       description: |||
         There is no backup to restore from.%s First step: run %s, and fix any error that it reports.
@@ -95,10 +103,12 @@ function(c, w, p)
       group: 'backups',
       severity: 'warning',
       'for': '5m',
-      expr: '%s > %s\nand %s == 0' % [
-        w.max(w.last('backup_last_attempt_timestamp_seconds') + w.unlessSuppressed('EtcdBackupFailing')),
+      // Only a success resolves the alert, not the start of the next attempt.
+      expr: '%s > %s\nunless (%s > 0\n%s)' % [
+        attempted,
         newest,
         w.max(w.last('backup_in_progress')),
+        w.unlessFiring('EtcdBackupFailing'),
       ],
       summary: 'the last backup of %s failed' % w.clusterName,
       description: |||
@@ -127,7 +137,8 @@ function(c, w, p)
     },
 
     EtcdBackupVerificationWeak: {
-      group: 'backups',
+      // The backups group has reached Mimir's limit of 20 rules, and this needs none of its records.
+      group: 'drills',
       severity: 'warning',
       'for': '1h',
       expr: '%s < %s' % [w.max(w.last('backup_verification_level')), w.threshold('level', c.backup.level)],

@@ -30,10 +30,14 @@ function(config)
 
     // The metric's last value, which outlasts a restart of the daemon.
     last(metric):: 'last_over_time(etcdwarden_%s[%s])' % [metric, restart],
-    // Apply this before merging, so that a partitioned replica cannot silence the others.
+    // Overrides can add any label to an alert, so this matches only the cluster's.
+    unlessFiring(alert):: 'unless on (%s) ALERTS{alertname="%s", alertstate="firing"}' % [self.cluster, alert],
+    // Apply this before merging, so that a partitioned replica cannot silence the others. An alert
+    // that is already firing is exempt, because it would look resolved.
     unlessSuppressed(alert, ignored='alert')::
       if config.allAlerts then ''
-      else '\nunless ignoring (%s) %s' % [ignored, self.last('alert_suppressed{alert="%s"}' % alert)],
+      else '\nunless ignoring (%s) (\n  %s\n  %s\n)'
+           % [ignored, self.last('alert_suppressed{alert="%s"}' % alert), self.unlessFiring(alert)],
     // A number that `etcd-warden rules` and the Helm chart can override. It must follow a space and
     // end its line.
     threshold(name, value):: (if value == std.floor(value) then '%d' else '%g') % value + ' # threshold: ' + name,

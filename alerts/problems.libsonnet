@@ -8,6 +8,7 @@ function(c, w)
   local down = 'etcd_cluster:etcdwarden_problem:down';
   local outages = ['EtcdClusterUnreachable', 'EtcdQuorumLost', 'EtcdMemberNotWorking', 'EtcdMemberUnreachable'];
   local select(name, more='') = '%s{alert="%s"%s}' % [if std.member(outages, name) then down else merged, name, more];
+  local andFiring = 'and on (%s, alert, member_id, cause, destination) ALERTS{alertstate="firing"}' % w.cluster;
   local unlessAvailable =
     '\nunless ignoring (%s,\n  alert, severity, member, address\n) etcdwarden_available == 1' % w.replica;
 
@@ -19,7 +20,8 @@ function(c, w)
     // Extend the result with `headline` and `condition`, and optionally the fields above `expr`.
     incident(name):: {
       local entry = table.alerts[name],
-      local step(source) = ' %s.' % std.strReplace(source.first_step, ' --cluster CLUSTER', self.clusterFlag),
+      local withId(command) = std.strReplace(command, ' ID ', ' {{ $labels.member_id }} '),
+      local step(source) = ' %s.' % std.strReplace(withId(source.first_step), ' --cluster CLUSTER', self.clusterFlag),
 
       group: 'diagnosis',
       severity: entry.severity,
@@ -70,15 +72,29 @@ function(c, w)
           %(current)s
           # A restart resolves nothing: confirmed problems stay until a replica can judge them again.
           or %(merged)s and %(unjudged)s
+          # Nor does an incident resolve a warning that was firing before it.
+          or %(merged)s %(andFiring)s
+          and ignoring (%(replica)s,
+            member_id, member, cause, destination
+          ) %(suppressed)s
         ||| % {
           merged: merged,
+          andFiring: andFiring,
+          replica: w.replica,
+          suppressed: w.last('alert_suppressed'),
           current: w.max('etcdwarden_problem', 'confirmed, basis'),
           unjudged: w.max(|||
-            last_over_time(etcdwarden_problem{confirmed="true"}[%s])
+            (
+              last_over_time(etcdwarden_problem{confirmed="true"}[%s])
+              # With a shortened `for`, an alert fires before its problem is confirmed.
+              # An escalation is left out, because it would match its own warning.
+              or last_over_time(etcdwarden_problem{severity!="critical"}[%s])
+              %s
+            )
             unless ignoring (%s,
               alert, severity, member_id, member, address, cause, peer, destination, confirmed
             ) etcdwarden_diagnosis_ready == 1
-          ||| % [w.window('10m'), w.replica], 'confirmed, basis'),
+          ||| % [w.window('10m'), w.window('10m'), andFiring, w.replica], 'confirmed, basis'),
         },
       },
       {

@@ -2,11 +2,8 @@
 function(c, w, p)
   local names = 'etcd_cluster_member_id:etcdwarden_member_info:name';
   local withName = ' * ignoring (member) group_right () ' + names;
-  local sizes = {
-    file: 'etcdwarden_member_db_bytes',
-    inUse: 'etcdwarden_member_db_in_use_bytes',
-    quota: 'etcdwarden_member_quota_bytes',
-  };
+  local inUse = 'etcd_cluster_member_id:etcdwarden_member_db_in_use_bytes:max';
+  local forecast = 'etcd_cluster_member_id:etcdwarden_member_db_in_use_bytes:forecast';
 
   local expiry = 'etcd_cluster_use:etcdwarden_certificate_expiry_seconds:min';
   local lifetime = 'etcd_cluster_use:etcdwarden_certificate_lifetime_seconds:min';
@@ -28,11 +25,36 @@ function(c, w, p)
 
   {
     records+:: {
-      storage: [{
-        record: names,
-        expr: "# Always 1. Multiplying by it adds the member's name to an alert.\n"
-              + w.max(w.last('member_info'), 'etcd_endpoint, cluster_id, version, storage_version'),
-      }],
+      storage: [
+        {
+          record: names,
+          expr: "# Always 1. Multiplying by it adds the member's name to an alert.\n"
+                + w.max(w.last('member_info'), 'etcd_endpoint, cluster_id, version, storage_version'),
+        },
+        {
+          record: inUse,
+          expr: '# One series for each member, which continues when the daemon restarts or its pod is replaced.\n'
+                + w.max(w.last('member_db_in_use_bytes')),
+        },
+        {
+          record: forecast,
+          // Uses the bytes in use, because the size of the file changes in leaps.
+          expr: |||
+            # The size in %(horizon)s of a database that is still growing, and has enough history.
+            predict_linear(%(inUse)s[%(window)s], %(ahead)d)
+            and deriv(%(inUse)s[%(hour)s]) > 0
+            and last_over_time(%(inUse)s[%(half)s] offset %(half)s)%(unless)s
+          ||| % {
+            inUse: inUse,
+            horizon: c.quota.projectedAhead,
+            window: w.window(c.quota.projectedWindow),
+            half: w.half(c.quota.projectedWindow),
+            hour: w.window('1h'),
+            ahead: w.seconds(c.quota.projectedAhead),
+            unless: w.unlessSuppressed('EtcdQuotaProjected', w.replica + ', alert, member_id'),
+          },
+        },
+      ],
       certificates: [
         { record: expiry, expr: lastKnown('certificate_not_after_timestamp_seconds') },
         { record: lifetime, expr: lastKnown('certificate_lifetime_seconds') },
@@ -44,21 +66,15 @@ function(c, w, p)
       severity: 'warning',
       // As long as the window of the slope, so that growth that has stopped raises no alert.
       'for': '1h',
-      // Uses the bytes in use, because the size of the file changes in leaps. The offset keeps the
-      // first minutes of a member from making a forecast.
-      expr: w.max(|||
-        predict_linear(%(inUse)s[%(window)s], %(ahead)d) > %(quota)s
-        and %(file)s > %(quota)s * %(share)s
-        and deriv(%(inUse)s[%(hour)s]) > 0
-        and %(inUse)s offset %(half)s%(unless)s
-      ||| % sizes {
-        window: w.window(c.quota.projectedWindow),
-        half: w.half(c.quota.projectedWindow),
-        hour: w.window('1h'),
-        ahead: w.seconds(c.quota.projectedAhead),
+      expr: '(%s > %s)' % [forecast, w.max(|||
+        %(quota)s
+        and %(file)s
+        > %(quota)s * %(share)s
+      ||| % {
+        quota: w.last('member_quota_bytes'),
+        file: w.last('member_db_bytes'),
         share: w.threshold('used_share', c.quota.projectedFrom),
-        unless: w.unlessSuppressed('EtcdQuotaProjected', 'alert, member_id'),
-      }) + withName,
+      })] + withName,
       summary: '%s of %s will reach its database quota within %s'
                % [w.memberName, w.clusterName, c.quota.projectedAhead],
       description: |||

@@ -292,6 +292,7 @@ tests:
                 disk is mounted, and then run `etcd-warden backup list --cluster prod`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupLost.md
       - {eval_time: 39m, alertname: EtcdBackupUnknown, exp_alerts: []}
+      - {eval_time: 39m, alertname: EtcdBackupMissing, exp_alerts: []}
 
   - name: the newest backup is deleted, and an older one is left
     interval: 1m

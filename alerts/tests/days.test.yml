@@ -126,6 +126,12 @@ tests:
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenDown.md
       - {eval_time: 27h, alertname: EtcdBackupLost, exp_alerts: []}
     promql_expr_test:
+      # EtcdBackupMissing takes over before EtcdBackupLost resolves.
+      - expr: &missing count(ALERTS{alertname=~"EtcdBackup(Lost|Missing)", alertstate="firing"})
+        eval_time: 24h
+        exp_samples: [{labels: '{}', value: 1}]
+      - {expr: *missing, eval_time: 25h, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: *missing, eval_time: 26h, exp_samples: [{labels: '{}', value: 1}]}
       - expr: count(ALERTS{alertname="EtcdWardenDown", alertstate="firing"})
         eval_time: 27h
         exp_samples: [{labels: '{}', value: 1}]

@@ -193,6 +193,39 @@ tests:
         exp_samples:
           - {labels: '{alertname="EtcdProposalsPending", etcd_cluster="prod", team="dba"}', value: 1}
 
+  - name: the native rules apply while the daemon has neither the metrics nor an incident
+    interval: 1m
+    input_series:
+      - {series: 'etcdwarden_incidents_open{etcd_cluster="prod", instance="a"}', values: '0x6'}
+      - series: 'etcd_server_proposals_pending{job="warden-members", etcd_cluster="prod"}'
+        values: '101x6'
+      - {series: 'etcd_server_proposals_pending{job="kube-etcd"}', values: '101x6'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="EtcdProposalsPending", etcd_cluster="prod"}', value: 1}
+          - {labels: '{alertname="EtcdProposalsPending"}', value: 1}
+
+  - name: a dead daemon with ten clusters still has an alert for each
+    interval: 1m
+    input_series:
+      - {series: 'up{job="warden"}', values: '1 0x9'}
+      - {series: 'etcdwarden_up{job="warden", etcd_cluster="c0"}', values: '1 stale'}
+      - {series: 'etcdwarden_up{job="warden", etcd_cluster="c1"}', values: '1 stale'}
+      - {series: 'etcdwarden_up{job="warden", etcd_cluster="c2"}', values: '1 stale'}
+      - {series: 'etcdwarden_up{job="warden", etcd_cluster="c3"}', values: '1 stale'}
+      - {series: 'etcdwarden_up{job="warden", etcd_cluster="c4"}', values: '1 stale'}
+      - {series: 'etcdwarden_up{job="warden", etcd_cluster="c5"}', values: '1 stale'}
+      - {series: 'etcdwarden_up{job="warden", etcd_cluster="c6"}', values: '1 stale'}
+      - {series: 'etcdwarden_up{job="warden", etcd_cluster="c7"}', values: '1 stale'}
+      - {series: 'etcdwarden_up{job="warden", etcd_cluster="c8"}', values: '1 stale'}
+      - {series: 'etcdwarden_up{job="warden", etcd_cluster="c9"}', values: '1 stale'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="EtcdWardenDown", alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 10}]
+
   - name: a dead daemon has an alert for each cluster, but only one for a fleet
     interval: 1m
     input_series:
@@ -240,3 +273,90 @@ tests:
                 version.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWardenOutdated.md
       - {eval_time: 16m, alertname: EtcdWardenOutdated, exp_alerts: []}
+
+  - name: an incident prevents the warnings that it explains, but resolves none
+    interval: 1m
+    input_series:
+      # When the disk fills up, the alert of cluster a is firing, and that of b is pending.
+      - series: >-
+          etcdwarden_problem{etcd_cluster="a", instance="a", alert="EtcdBackupCopyFailing",
+          destination="s3", confirmed="true", basis="current"}
+        values: '1x31 stale'
+      - series: >-
+          etcdwarden_problem{etcd_cluster="b", instance="a", alert="EtcdBackupCopyFailing",
+          destination="s3", confirmed="true", basis="current"}
+        values: '_x5 1x26 stale'
+      - series: 'etcdwarden_diagnosis_ready{etcd_cluster="a", instance="a", basis="current"}'
+        values: '1x45'
+      - series: 'etcdwarden_diagnosis_ready{etcd_cluster="b", instance="a", basis="current"}'
+        values: '1x45'
+      - series: >-
+          etcdwarden_alert_suppressed{etcd_cluster="a", instance="a", alert="EtcdBackupCopyFailing"}
+        values: '_x32 1x8 stale'
+      - series: >-
+          etcdwarden_alert_suppressed{etcd_cluster="b", instance="a", alert="EtcdBackupCopyFailing"}
+        values: '_x32 1x8 stale'
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="EtcdBackupCopyFailing", etcd_cluster="a"}', value: 1}
+      - {expr: *firing, eval_time: 44m, exp_samples: []}
+
+  - name: a failed backup stays firing through an outage and the next attempt, until one succeeds
+    interval: 1m
+    input_series:
+      - series: 'etcdwarden_backup_last_success_timestamp_seconds{etcd_cluster="a"}'
+        values: '1x15 700x5'
+      - series: 'etcdwarden_backup_last_attempt_timestamp_seconds{etcd_cluster="a"}'
+        values: '30x9 600x11'
+      - {series: 'etcdwarden_backup_in_progress{etcd_cluster="a"}', values: '0x9 1x5 0x5'}
+      - series: 'etcdwarden_alert_suppressed{etcd_cluster="a", alert="EtcdBackupFailing"}'
+        values: '_x8 1x12'
+      # This cluster's backup fails only during the outage.
+      - series: 'etcdwarden_backup_last_success_timestamp_seconds{etcd_cluster="b"}'
+        values: '1x20'
+      - series: 'etcdwarden_backup_last_attempt_timestamp_seconds{etcd_cluster="b"}'
+        values: '1x6 400x13'
+      - {series: 'etcdwarden_backup_in_progress{etcd_cluster="b"}', values: '0x20'}
+      - series: 'etcdwarden_alert_suppressed{etcd_cluster="b", alert="EtcdBackupFailing"}'
+        values: '_x8 1x12'
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="EtcdBackupFailing", etcd_cluster="a"}', value: 1}
+      - {expr: *firing, eval_time: 16m, exp_samples: []}
+
+  - name: a failed scrape does not resolve an alert that fired before its problem was confirmed
+    interval: 1m
+    input_series:
+      - series: >-
+          etcdwarden_problem{etcd_cluster="prod", instance="a", alert="EtcdQuorumLost",
+          confirmed="false", basis="current"}
+        values: '2 2 stale'
+      - series: 'etcdwarden_diagnosis_ready{etcd_cluster="prod", instance="a", basis="current"}'
+        values: '1 1 stale _ 1'
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="EtcdQuorumLost", etcd_cluster="prod"}', value: 1}
+      - {expr: *firing, eval_time: 4m, exp_samples: []}
+
+  - name: a restart does not fire the pending escalation of a firing warning
+    interval: 1m
+    input_series:
+      - series: >-
+          etcdwarden_problem{etcd_cluster="prod", alert="EtcdMemberAtRisk", severity="warning",
+          confirmed="true", basis="history"}
+        values: '2x6 stale'
+      - series: >-
+          etcdwarden_problem{etcd_cluster="prod", alert="EtcdMemberAtRisk", severity="critical",
+          confirmed="false", basis="history"}
+        values: '_x6 2 stale'
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 13m
+        exp_samples:
+          - {labels: '{alertname="EtcdMemberAtRisk", etcd_cluster="prod"}', value: 1}

@@ -192,3 +192,19 @@ tests:
       - expr: last_over_time(ALERTS{alertname="EtcdQuotaProjected", alertstate="firing"}[2h])
         eval_time: 4h15m
         exp_samples: []
+
+  - name: the forecast survives a failed scrape and the replacement of the pod
+    interval: 1m
+    input_series:
+      - {series: 'etcdwarden_member_db_bytes{pod="old"}', values: '790000x249 stale'}
+      - {series: 'etcdwarden_member_db_in_use_bytes{pod="old"}', values: '600000+300x249 stale'}
+      - {series: 'etcdwarden_member_quota_bytes{pod="old"}', values: '1000000x249 stale'}
+      - {series: 'etcdwarden_member_info{pod="old",member="m3"}', values: '1x249 stale'}
+      - {series: 'etcdwarden_member_db_bytes{pod="new"}', values: '_x251 790000x20'}
+      - {series: 'etcdwarden_member_db_in_use_bytes{pod="new"}', values: '_x251 675300+300x20'}
+      - {series: 'etcdwarden_member_quota_bytes{pod="new"}', values: '_x251 1000000x20'}
+      - {series: 'etcdwarden_member_info{pod="new",member="m3"}', values: '_x251 1x20'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="EtcdQuotaProjected", alertstate="firing"})
+        eval_time: 4h25m
+        exp_samples: [{labels: '{}', value: 1}]

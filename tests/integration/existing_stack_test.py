@@ -77,8 +77,7 @@ class ExistingStack(StackTest):
         self.assertEqual(expected, others)
 
     def test_three_daemons_page_once_even_if_they_restart(self):
-        # With a shorter `for`, the alert would fire before the daemons confirm the problem, and a
-        # failed scrape in between would resolve it.
+        # The daemons need real time to restart, so the rules must wait as long as shipped.
         self.install(daemons=3, rule_speedup=1)
         self.start_prometheus()
         self.lose_quorum()

@@ -81,13 +81,13 @@ class Mixin(Scratch):
     def test_clusters_can_be_told_apart_by_more_labels(self) -> None:
         rules = self.rules("{ _config+:: { clusterLabels: ['zone', 'etcd_cluster'] } }")
         self.assertIn("on (zone, etcd_cluster)", rules["EtcdFilesHigh"]["expr"])
-        self.assertNotIn("zone", rules["EtcdBackupFailing"]["expr"], "zones must not be merged")
+        self.assertNotIn("zone", rules["EtcdBackupUnknown"]["expr"], "zones must not be merged")
 
     def test_everything_waits_as_long_as_it_is_told(self) -> None:
         hurried = self.rules("{ _config+:: { timeScale: 1 / 60 } }")
         self.assertEqual("2s", hurried["EtcdMemberUnreachable"]["for"])
         self.assertNotIn("for", hurried["EtcdAlarmNoSpace"])
-        self.assertIn("[6m], 1440)", hurried["EtcdQuotaProjected"]["expr"])
+        self.assertIn("[24m]", hurried["EtcdBackupLost"]["expr"])
 
 
 class Generate(Scratch):

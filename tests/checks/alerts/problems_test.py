@@ -52,7 +52,8 @@ class Problems(unittest.TestCase):
     def test_every_suppression_has_a_rule_that_follows_it(self) -> None:
         source = (ROOT / "exporter/diagnosis/reporting.cc").read_text()
         inserts = "".join(re.findall(r"explained\.insert\((.*?)\);", source, re.S))
-        followed = {rule["alert"] for rule in RULES if "alert_suppressed" in rule["expr"]}
+        expressions = "".join(rule["expr"] for rule in RULES)
+        followed = set(re.findall(r'alert_suppressed\{alert="(\w+)"', expressions))
         selected = {rule["alert"] for rule in select_problems()}
         self.assertEqual(set(re.findall(r'"(\w+)"', inserts)) - selected, followed)
 
@@ -64,6 +65,7 @@ class Problems(unittest.TestCase):
             if "escalated_delay" in TABLE["alerts"].get(name, {}):
                 labels += f', severity="{rule["labels"]["severity"]}"'
             series = {f'etcdwarden_problem{{{labels}, pod="{n}"}}': "1 1 1 stale" for n in range(3)}
+            series['etcdwarden_diagnosis_ready{etcd_cluster="prod", team="dba", pod="0"}'] = "1x3"
             step = wait // 2 or 1
             checks = [firing(wait, name), firing(3 * step)] + [firing(step)] * bool(wait)
             with self.subTest(name):

@@ -70,7 +70,7 @@ def metrics_in(expression: str) -> set[str]:
 
 def known_metrics() -> set[str]:
     """Those of sample pages, of what etcd itself serves, and of the rules; histograms by parts."""
-    known = {"up"} | {rule["record"] for rule in rules() if "record" in rule}
+    known = {"up", "ALERTS"} | {rule["record"] for rule in rules() if "record" in rule}
     lines = [
         line.removeprefix("# TYPE ")
         for file in GOLDEN.glob("*.txt")
@@ -132,10 +132,10 @@ class Rules(unittest.TestCase):
                 self.assertRegex(line, r"^[^#]* [\d.]+ # threshold: \w+$")
 
     def test_stay_small_enough_to_review(self) -> None:
-        self.assertLessEqual(sum((ALERTS / name).stat().st_size for name in RULE_FILES), 115_000)
+        self.assertLessEqual(sum((ALERTS / name).stat().st_size for name in RULE_FILES), 118_000)
         lengths = [len(alert["expr"]) for alert in alerts()]
         self.assertLessEqual(statistics.median(lengths), 160)
-        self.assertLessEqual(max(lengths), 600)
+        self.assertLessEqual(max(lengths), 625)
 
     def test_groups_fit_the_default_limit_of_mimir(self) -> None:
         for name in RULE_FILES:
@@ -154,6 +154,7 @@ class Rules(unittest.TestCase):
         for alert in alerts():
             description = alert["annotations"]["description"]
             self.assertNotIn("`limits", description)
+            self.assertNotRegex(description, r"`etcd-warden [^`]* ID\b", "a placeholder is left")
             if alert["labels"]["severity"] == "critical" and "# Deprecated" not in alert["expr"]:
                 self.assertIn("First step: ", description, alert["alert"])
 
