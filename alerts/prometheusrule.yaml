@@ -22,11 +22,22 @@ spec:
         )
         # A restart resolves nothing: confirmed problems stay until a replica can judge them again.
         or etcd_cluster:etcdwarden_problem:max and max without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica, confirmed, basis) (
-          last_over_time(etcdwarden_problem{confirmed="true"}[10m])
+          (
+            last_over_time(etcdwarden_problem{confirmed="true"}[10m])
+            # With a shortened `for`, an alert fires before its problem is confirmed.
+            # An escalation is left out, because it would match its own warning.
+            or last_over_time(etcdwarden_problem{severity!="critical"}[10m])
+            and on (cluster, site, region, datacenter, env, etcd_cluster, alert, member_id, cause, destination) ALERTS{alertstate="firing"}
+          )
           unless ignoring (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica,
             alert, severity, member_id, member, address, cause, peer, destination, confirmed
           ) etcdwarden_diagnosis_ready == 1
         )
+        # Nor does an incident resolve a warning that was firing before it.
+        or etcd_cluster:etcdwarden_problem:max and on (cluster, site, region, datacenter, env, etcd_cluster, alert, member_id, cause, destination) ALERTS{alertstate="firing"}
+        and ignoring (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica,
+          member_id, member, cause, destination
+        ) last_over_time(etcdwarden_alert_suppressed[3m])
     - record: etcd_cluster:etcdwarden_problem:down
       expr: |-
         # A member or cluster is down only if no replica can read from it.
@@ -265,7 +276,10 @@ spec:
         time() - max without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
           max_over_time(etcdwarden_archive_covered_timestamp_seconds[1d])
           and last_over_time(etcdwarden_archive_covered_timestamp_seconds[3m])
-          unless ignoring (alert) last_over_time(etcdwarden_alert_suppressed{alert="EtcdArchiveBehind"}[3m])
+          unless ignoring (alert) (
+            last_over_time(etcdwarden_alert_suppressed{alert="EtcdArchiveBehind"}[3m])
+            unless on (cluster, site, region, datacenter, env, etcd_cluster) ALERTS{alertname="EtcdArchiveBehind", alertstate="firing"}
+          )
         ) > 300 # threshold: seconds
       for: 2m
       labels: {severity: warning}
@@ -282,7 +296,10 @@ spec:
             last_over_time(etcdwarden_archive_copy_up[3m]) == 0
             or last_over_time(etcdwarden_archive_copy_pending[3m]) > 30 # threshold: segments
           )
-          unless ignoring (alert, destination) last_over_time(etcdwarden_alert_suppressed{alert="EtcdArchiveCopyFailing"}[3m])
+          unless ignoring (alert, destination) (
+            last_over_time(etcdwarden_alert_suppressed{alert="EtcdArchiveCopyFailing"}[3m])
+            unless on (cluster, site, region, datacenter, env, etcd_cluster) ALERTS{alertname="EtcdArchiveCopyFailing", alertstate="firing"}
+          )
           unless ignoring (alert, confirmed, basis) last_over_time(etcdwarden_problem{alert="EtcdBackupCopyFailing"}[3m])
         )
       for: 30m
@@ -350,6 +367,16 @@ spec:
         # The latest backup of any replica, or 0 if there is none.
         max without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
           last_over_time(etcdwarden_backup_last_success_timestamp_seconds[3m])
+        )
+    - record: etcd_cluster:etcdwarden_backup_last_attempt_timestamp_seconds:max
+      expr: |-
+        # The latest attempt of any replica, unless another problem would explain its failure.
+        max without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
+          last_over_time(etcdwarden_backup_last_attempt_timestamp_seconds[3m])
+          unless ignoring (alert) (
+            last_over_time(etcdwarden_alert_suppressed{alert="EtcdBackupFailing"}[3m])
+            unless on (cluster, site, region, datacenter, env, etcd_cluster) ALERTS{alertname="EtcdBackupFailing", alertstate="firing"}
+          )
         )
     - record: etcd_cluster_destination:etcdwarden_backup_copy_timestamp_seconds:max
       expr: |-
@@ -428,13 +455,11 @@ spec:
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupDamaged.md
     - alert: EtcdBackupFailing
       expr: |-
-        max without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
-          last_over_time(etcdwarden_backup_last_attempt_timestamp_seconds[3m])
-          unless ignoring (alert) last_over_time(etcdwarden_alert_suppressed{alert="EtcdBackupFailing"}[3m])
-        ) > etcd_cluster:etcdwarden_backup_timestamp_seconds:max
-        and max without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
+        etcd_cluster:etcdwarden_backup_last_attempt_timestamp_seconds:max > etcd_cluster:etcdwarden_backup_timestamp_seconds:max
+        unless (max without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
           last_over_time(etcdwarden_backup_in_progress[3m])
-        ) == 0
+        ) > 0
+        unless on (cluster, site, region, datacenter, env, etcd_cluster) ALERTS{alertname="EtcdBackupFailing", alertstate="firing"})
       for: 5m
       labels: {severity: warning}
       annotations:
@@ -455,7 +480,9 @@ spec:
         description: 'Backups existed within the last day, but none are usable now. They were deleted or quarantined, or their file system is not mounted. First step: check that the backup disk is mounted, and then run `etcd-warden backup list --cluster {{ $labels.etcd_cluster }}`.'
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupLost.md
     - alert: EtcdBackupMissing
-      expr: etcd_cluster:etcdwarden_backup_timestamp_seconds:max == 0
+      expr: |-
+        etcd_cluster:etcdwarden_backup_timestamp_seconds:max == 0
+        unless max_over_time(etcd_cluster:etcdwarden_backup_timestamp_seconds:max[23h]) > 0
       for: 15m
       labels: {backup: 'true', severity: warning}
       annotations:
@@ -475,7 +502,10 @@ spec:
       expr: |-
         time() - min without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
           last_over_time(etcdwarden_backup_next_run_timestamp_seconds[3m])
-          unless ignoring (alert) last_over_time(etcdwarden_alert_suppressed{alert="EtcdBackupScheduleLate"}[3m])
+          unless ignoring (alert) (
+            last_over_time(etcdwarden_alert_suppressed{alert="EtcdBackupScheduleLate"}[3m])
+            unless on (cluster, site, region, datacenter, env, etcd_cluster) ALERTS{alertname="EtcdBackupScheduleLate", alertstate="firing"}
+          )
         ) > 600 # threshold: seconds
       for: 5m
       labels: {severity: warning}
@@ -543,17 +573,6 @@ spec:
           {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}
           {{- else }}The state of the backups is unknown.{{ end }} New backups fail, and the other backup alerts cannot fire. First step: check the disk or file server of the backup directory with `df` and `dmesg`, and the directory's permissions.
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupUnknown.md
-    - alert: EtcdBackupVerificationWeak
-      expr: |-
-        max without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
-          last_over_time(etcdwarden_backup_verification_level[3m])
-        ) < 2 # threshold: level
-      for: 1h
-      labels: {severity: warning}
-      annotations:
-        summary: the newest backup of etcd cluster {{ $labels.etcd_cluster }} is verified only to level {{ $value }}
-        description: Backups below level 2 have not had every page and record verified.
-        runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupVerificationWeak.md
     - alert: EtcdRecoveryCheckFailed
       expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdRecoveryCheckFailed"}
       for: 30m
@@ -628,6 +647,17 @@ spec:
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCertificateExpiringSoon.md
   - name: etcd-warden-drills
     rules:
+    - alert: EtcdBackupVerificationWeak
+      expr: |-
+        max without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
+          last_over_time(etcdwarden_backup_verification_level[3m])
+        ) < 2 # threshold: level
+      for: 1h
+      labels: {severity: warning}
+      annotations:
+        summary: the newest backup of etcd cluster {{ $labels.etcd_cluster }} is verified only to level {{ $value }}
+        description: Backups below level 2 have not had every page and record verified.
+        runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupVerificationWeak.md
     - alert: EtcdRestoreDrillFailed
       expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdRestoreDrillFailed"}
       labels: {severity: warning}
@@ -741,7 +771,10 @@ spec:
       expr: |-
         sum without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica, rpc) (
           rate(etcdwarden_rpc_failures_total{reason=~"unauthenticated|permission_denied"}[5m])
-          unless ignoring (alert, etcd_endpoint, rpc, reason) last_over_time(etcdwarden_alert_suppressed{alert="EtcdWardenAuthFailing"}[3m])
+          unless ignoring (alert, etcd_endpoint, rpc, reason) (
+            last_over_time(etcdwarden_alert_suppressed{alert="EtcdWardenAuthFailing"}[3m])
+            unless on (cluster, site, region, datacenter, env, etcd_cluster) ALERTS{alertname="EtcdWardenAuthFailing", alertstate="firing"}
+          )
         ) > 0
       for: 5m
       labels: {severity: warning}
@@ -856,7 +889,10 @@ spec:
       expr: |-
         max without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
           last_over_time(etcdwarden_endpoint_up[3m])
-          unless ignoring (alert, etcd_endpoint) last_over_time(etcdwarden_alert_suppressed{alert="EtcdEndpointDown"}[3m])
+          unless ignoring (alert, etcd_endpoint) (
+            last_over_time(etcdwarden_alert_suppressed{alert="EtcdEndpointDown"}[3m])
+            unless on (cluster, site, region, datacenter, env, etcd_cluster) ALERTS{alertname="EtcdEndpointDown", alertstate="firing"}
+          )
         ) == 0
       for: 15m
       labels: {severity: info}
@@ -939,7 +975,10 @@ spec:
       expr: |-
         min without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
           last_over_time(etcdwarden_cluster_client_urls_uncovered[3m])
-          unless ignoring (alert) last_over_time(etcdwarden_alert_suppressed{alert="EtcdMemberNotCovered"}[3m])
+          unless ignoring (alert) (
+            last_over_time(etcdwarden_alert_suppressed{alert="EtcdMemberNotCovered"}[3m])
+            unless on (cluster, site, region, datacenter, env, etcd_cluster) ALERTS{alertname="EtcdMemberNotCovered", alertstate="firing"}
+          )
         ) > 0
       for: 15m
       labels: {severity: warning}
@@ -958,7 +997,7 @@ spec:
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
           {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
-          {{- else }}The voting member has still not joined, or another member is failing too. The member is not serving clients. Unless it is a learner, it affects the quorum size. First step: start the member, or remove it with `etcd-warden member remove ID --cluster {{ $labels.etcd_cluster }}`.{{ end }}
+          {{- else }}The voting member has still not joined, or another member is failing too. The member is not serving clients. Unless it is a learner, it affects the quorum size. First step: start the member, or remove it with `etcd-warden member remove {{ $labels.member_id }} --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnstarted.md
     - alert: EtcdMemberUnstarted
       expr: |-
@@ -971,7 +1010,7 @@ spec:
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
           {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
-          {{- else }}The member is in the member list, but has never joined. The member is not serving clients. Unless it is a learner, it affects the quorum size. First step: start the member, or remove it with `etcd-warden member remove ID --cluster {{ $labels.etcd_cluster }}`.{{ end }}
+          {{- else }}The member is in the member list, but has never joined. The member is not serving clients. Unless it is a learner, it affects the quorum size. First step: start the member, or remove it with `etcd-warden member remove {{ $labels.member_id }} --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnstarted.md
     - alert: EtcdMembersUnexpected
       expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdMembersUnexpected"}
@@ -1013,6 +1052,22 @@ spec:
         # Always 1. Multiplying by it adds the member's name to an alert.
         max without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica, etcd_endpoint, cluster_id, version, storage_version) (
           last_over_time(etcdwarden_member_info[3m])
+        )
+    - record: etcd_cluster_member_id:etcdwarden_member_db_in_use_bytes:max
+      expr: |-
+        # One series for each member, which continues when the daemon restarts or its pod is replaced.
+        max without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
+          last_over_time(etcdwarden_member_db_in_use_bytes[3m])
+        )
+    - record: etcd_cluster_member_id:etcdwarden_member_db_in_use_bytes:forecast
+      expr: |
+        # The size in 1d of a database that is still growing, and has enough history.
+        predict_linear(etcd_cluster_member_id:etcdwarden_member_db_in_use_bytes:max[6h], 86400)
+        and deriv(etcd_cluster_member_id:etcdwarden_member_db_in_use_bytes:max[1h]) > 0
+        and last_over_time(etcd_cluster_member_id:etcdwarden_member_db_in_use_bytes:max[3h] offset 3h)
+        unless ignoring (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica, alert, member_id) (
+          last_over_time(etcdwarden_alert_suppressed{alert="EtcdQuotaProjected"}[3m])
+          unless on (cluster, site, region, datacenter, env, etcd_cluster) ALERTS{alertname="EtcdQuotaProjected", alertstate="firing"}
         )
     - alert: EtcdDatabaseFilling
       expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdDatabaseFilling"}
@@ -1077,13 +1132,11 @@ spec:
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaHigh.md
     - alert: EtcdQuotaProjected
       expr: |-
-        max without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
-          predict_linear(etcdwarden_member_db_in_use_bytes[6h], 86400) > etcdwarden_member_quota_bytes
-          and etcdwarden_member_db_bytes > etcdwarden_member_quota_bytes * 0.5 # threshold: used_share
-          and deriv(etcdwarden_member_db_in_use_bytes[1h]) > 0
-          and etcdwarden_member_db_in_use_bytes offset 3h
-          unless ignoring (alert, member_id) last_over_time(etcdwarden_alert_suppressed{alert="EtcdQuotaProjected"}[3m])
-        ) * ignoring (member) group_right () etcd_cluster_member_id:etcdwarden_member_info:name
+        (etcd_cluster_member_id:etcdwarden_member_db_in_use_bytes:forecast > max without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
+          last_over_time(etcdwarden_member_quota_bytes[3m])
+          and last_over_time(etcdwarden_member_db_bytes[3m])
+          > last_over_time(etcdwarden_member_quota_bytes[3m]) * 0.5 # threshold: used_share
+        )) * ignoring (member) group_right () etcd_cluster_member_id:etcdwarden_member_info:name
       for: 1h
       labels: {severity: warning}
       annotations:
@@ -1096,7 +1149,10 @@ spec:
       expr: |-
         sum without (job, instance, pod, node, host, hostname, zone, replica, prometheus_replica) (
           increase(etcdwarden_webhook_decisions_total{decision=~"capped|rejected|truncated"}[1h])
-          unless ignoring (alert, decision) last_over_time(etcdwarden_alert_suppressed{alert="EtcdWardenAlertsDropped"}[3m])
+          unless ignoring (alert, decision) (
+            last_over_time(etcdwarden_alert_suppressed{alert="EtcdWardenAlertsDropped"}[3m])
+            unless on (cluster, site, region, datacenter, env, etcd_cluster) ALERTS{alertname="EtcdWardenAlertsDropped", alertstate="firing"}
+          )
         ) > 0
       labels: {severity: warning}
       annotations:
