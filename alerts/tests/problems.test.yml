@@ -277,7 +277,7 @@ tests:
   - name: an incident prevents the warnings that it explains, but resolves none
     interval: 1m
     input_series:
-      # When the disk fills up, the alert of cluster a is firing, and that of b is pending.
+      # When the disk fills up, cluster a's alert is firing, and cluster b's is pending.
       - series: >-
           etcdwarden_problem{etcd_cluster="a", instance="a", alert="EtcdBackupCopyFailing",
           destination="s3", confirmed="true", basis="current"}

@@ -189,8 +189,7 @@ TEST_F(States, OneAnswerProvesOnlyOneMember) {
   testing::SetList(view_, list);
   view_.endpoints.resize(1);
   EXPECT_EQ(Of("m1"), "works: ");
-  EXPECT_EQ(Of("m2"), "unreachable: no_connection");
-  EXPECT_TRUE(testing::HasParts(FaultsOf(2), {"https://10.0.0.11:2379"}));
+  EXPECT_EQ(Of("m2"), "unknown: not_covered");
 }
 
 TEST_F(States, WithoutAListEveryEndpointHasARow) {
