@@ -172,5 +172,19 @@ TEST_F(KeeperTest, BackupsRevealAMassDeletionThatTheStoppedArchiveMissed) {
   EXPECT_EQ(std::ranges::count(pins, backup::PinKind::kNearDeletion, &backup::Hold::kind), 1);
 }
 
+TEST_F(KeeperTest, BackupsRevealAMassDeletionThatIsTheLinkOfANewChain) {
+  SetKeyCount(first_, 5'000);
+  SetKeyCount(second_, 4'000);
+  Chain chain = store_.List()->chains.at(0);
+  chain.after = first_.revision.value_or(0);
+  ASSERT_TRUE(store_.Save(chain).ok());
+  board_.SetRecorded({.chain = chain.id, .after = chain.after});
+  EXPECT_FALSE(FindReportedDeletion()) << "the archive has judged every change since the backup";
+
+  chain.begins_with_link = true;
+  ASSERT_TRUE(store_.Save(chain).ok());
+  EXPECT_TRUE(FindReportedDeletion());
+}
+
 }  // namespace
 }  // namespace warden::archive
