@@ -15,6 +15,17 @@ std::string ClassOfBackups(const config::BackupConfig& backup) {
                                   : backup.schedules.front().backup_class;
 }
 
+// A job that waits to retry does not count. Its pauses grow to minutes, and a request ends them.
+bool IsBackupUnderWay(const backup::Worker& worker) {
+  bool is_pending = false;
+  for (const backup::Job& job : worker.History()) {
+    if (job.ended()) continue;
+    if (job.next_try) return false;
+    is_pending = true;
+  }
+  return is_pending;
+}
+
 Status AskForBackup(backup::Worker& worker, const std::string& backup_class, WallTime now) {
   for (const backup::Job& job : worker.History()) {
     if (job.trigger.needed_by != kArchiveNeed) continue;
@@ -45,12 +56,14 @@ std::shared_ptr<archive::Archiver> MakeArchiver(const config::ClusterConfig& con
     data_watch.NoteOtherHistory(
         {.cluster_id = last.cluster_id, .revision = last.received, .at = last.covered}, reason);
   };
+  const auto has_backup_job = [worker] { return IsBackupUnderWay(*worker); };
   return std::make_shared<archive::Archiver>(
       config, cluster,
       [worker, backup_class, &clock = env.clock] {
         return AskForBackup(*worker, backup_class, clock.Now());
       },
-      archive::ArchiverContext{.env = env, .on_other_history = on_other_history});
+      archive::ArchiverContext{
+          .env = env, .on_other_history = on_other_history, .has_backup_job = has_backup_job});
 }
 
 }  // namespace warden::app

@@ -85,7 +85,8 @@ Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cl
                      return FindOtherRecipients(*config_.backup, context_.env.files, base);
                    },
                .are_copies_pruned =
-                   std::ranges::any_of(config.backup->destinations, offsite::CanHoldOffloaded)},
+                   std::ranges::any_of(config.backup->destinations, offsite::CanHoldOffloaded),
+               .has_backup_job = context.has_backup_job},
               store_) {
   const auto& drill = config.backup->drill;
   const CopierContext copier_context{.env = context.env,

@@ -27,6 +27,7 @@ namespace warden::archive {
 struct ArchiverContext {
   Env env;
   std::function<void(const Recorded&, const std::string&)> on_other_history = {};  // see Follower
+  std::function<bool()> has_backup_job = [] { return false; };                     // see Keeper
 };
 
 // Thread-safe, but for Start.

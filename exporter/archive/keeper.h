@@ -44,6 +44,7 @@ struct KeeperContext {
   // Why the copies of this backup need other keys than those of today; empty: they do not.
   std::function<std::string(const std::string&)> find_key_change = {};
   bool are_copies_pruned = false;  // a destination applies retention to the copies of backups
+  std::function<bool()> has_backup_job = [] { return false; };  // queued or running, not retrying
 };
 
 class Keeper final : public backup::ArchiveWindow {
@@ -63,6 +64,10 @@ class Keeper final : public backup::ArchiveWindow {
   // There is a new backup, or a file was repaired. Thread-safe.
   void Wake() { is_woken_ = true; }
 
+  bool IsStarting() const override {  // thread-safe
+    const Standing standing = context_.board.Get();
+    return !standing.is_following && standing.trouble.empty();
+  }
   Status NoticeUnseenDeletion() override;  // thread-safe
   // Thread-safe: they wait for the end of Run.
   Result<std::vector<backup::ArchiveCut>> ListCuts() override;
@@ -101,6 +106,7 @@ class Keeper final : public backup::ArchiveWindow {
   Inspector inspector_;
   std::atomic<bool> is_woken_ = true;
   bool awaits_range_ = false;  // the chain has a base, but no time after it is covered yet
+  bool awaits_job_ = false;    // the archive is new, and a pending backup job may provide its base
   std::string judged_chain_;   // the last one that was compared, and up to which revision
   std::int64_t judged_ = 0;
   std::string asked_for_;  // the need for which a backup was asked

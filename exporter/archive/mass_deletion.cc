@@ -82,7 +82,7 @@ const backup::Brief* FindSnapshotBefore(const backup::Summary& summary,
   for (const backup::Brief& each : summary.backups) {
     if (!each.verified() || each.is_assembled) continue;
     const bool is_same_cluster = each.cluster_id == after.cluster_id;
-    // The schedule and the archive often take two backups of the same state.
+    // Two backups can have the same state.
     if (is_same_cluster && each.revision == after.revision) continue;
     const bool leads_to_it = is_same_cluster && each.revision < after.revision;
     if (leads_to_it && (before == nullptr || each.revision > before->revision)) before = &each;

@@ -44,6 +44,8 @@ struct ArchiveCut {
 class ArchiveWindow {
  public:
   virtual ~ArchiveWindow() = default;
+  // Whether the archive's first attempt to watch the cluster is still in progress.
+  virtual bool IsStarting() const { return false; }
   // Call it before retention sees a new backup. If that backup shows a mass deletion that the
   // archive has missed, it pins the one before. It does not wait for the archive's other work.
   virtual Status NoticeUnseenDeletion() { return {}; }

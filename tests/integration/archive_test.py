@@ -226,6 +226,18 @@ class Losses(ArchiveTest):
         self.newest_is_archived(warden, written)
         self.assertEqual(0, warden.page().value("archive_gaps"))
 
+    def test_the_first_scheduled_backup_of_a_busy_cluster_is_the_base(self) -> None:
+        cluster = self.start_cluster("first", size=1, flags=FLAGS, release=self.release)
+        writer = Writer(cluster, SEED)
+        writer.start()
+        try:
+            warden = self.serve(self.configure(cluster, schedules=[{"every": "365d"}]))
+            self.wait_for_base(warden)
+        finally:
+            writer.stop()
+        self.wait_until_covered(warden, time.time())
+        self.assertEqual(["schedule"], [job["trigger"]["kind"] for job in warden.jobs()])
+
     def test_a_cluster_with_users_is_followed(self) -> None:
         cluster = self.start_cluster("users", size=1, flags=FLAGS, release=self.release)
         for command in (

@@ -186,5 +186,52 @@ TEST_F(KeeperTest, BackupsRevealAMassDeletionThatIsTheLinkOfANewChain) {
   EXPECT_TRUE(FindReportedDeletion());
 }
 
+// A new archive without a base, while a backup job is pending.
+class FirstBaseTest : public ArchiveTest {
+ protected:
+  FirstBaseTest() {
+    history_.Play(10);
+    Record(history_, history_.last() - 1, 1);
+    board_.SetRecorded({.chain = store_.List()->chains.at(0).id});
+    keeper_.Run({});
+  }
+  Status CountRequest() {
+    ++requests_;
+    return {};
+  }
+
+  testing::RecordingLogger log_;
+  testing::History history_{1};
+  StandingBoard board_;
+  bool has_job_ = true;
+  int requests_ = 0;
+  Keeper keeper_{{.env = {files_, clock_, log_},
+                  .cluster = "prod",
+                  .catalogue = catalogue_,
+                  .board = board_,
+                  .keep_within = kWindow,
+                  .base_age_max = kWindow,
+                  .ask_for_backup = [this] { return CountRequest(); },
+                  .keys = [this] { return keys_; },
+                  .has_backup_job = [this] { return has_job_; }},
+                 store_};
+};
+
+TEST_F(FirstBaseTest, ThePendingBackupBecomesTheBase) {
+  const backup::Manifest base = AddBackup(history_, clock_.Now());
+  has_job_ = false;
+  keeper_.Run({});
+  EXPECT_EQ(requests_, 0);
+  EXPECT_TRUE(HasArchiveHold(*backup::ReadManifest(files_, catalogue_, base.id)));
+}
+
+TEST_F(FirstBaseTest, ABaseIsRequestedAsSoonAsTheJobEndsWithoutOne) {
+  EXPECT_LT(keeper_.Run({}), Seconds(1));
+  EXPECT_EQ(requests_, 0);
+  has_job_ = false;
+  keeper_.Run({});
+  EXPECT_EQ(requests_, 1);
+}
+
 }  // namespace
 }  // namespace warden::archive

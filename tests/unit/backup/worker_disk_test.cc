@@ -57,6 +57,22 @@ TEST_F(DiskBudgetTest, NoUnattendedTriggerUsesTheReserveOfEtcd) {
   EXPECT_EQ(RunJobOf(AlertTrigger()).state, JobState::kSucceeded);
 }
 
+TEST_F(DiskBudgetTest, AScheduledBackupWaitsForTheArchiveToStartSoThatItCanBeItsBase) {
+  struct StartingArchive final : ArchiveWindow {
+    bool IsStarting() const override { return --polls_left > 0; }
+    Result<std::vector<ArchiveCut>> ListCuts() override { return std::vector<ArchiveCut>(); }
+    Status CutBefore(const std::string& /*base*/) override { return {}; }
+    mutable int polls_left = 3;
+  };
+  const auto archive = std::make_shared<StartingArchive>();
+  settings_.reclaim.archive = archive;
+  Start();
+  RunJobOf(AlertTrigger());
+  EXPECT_EQ(archive->polls_left, 3) << "an alert's backup is urgent";
+  Schedule();
+  EXPECT_EQ(archive->polls_left, 0);
+}
+
 TEST_F(DiskBudgetTest, OnlyThinDeletesForSpaceAndRecordsIt) {
   Start();
   Schedule();  // the first to reach the age of a day
