@@ -37,7 +37,7 @@ class Housekeeper {
   Status MakeRoomForSnapshot(const etcd::MemberStatus& member);
 
   // Fails if the snapshot would be refused even after the planned steps. Changes nothing, so it
-  // cannot count what compression would save.
+  // cannot count what compression or a shorter archive would save. kUnknown: those might suffice.
   Status PreviewSnapshot(const etcd::MemberStatus& member, const Order& order) const;
 
   // Restores disk::Headroom, so that uploads and the archive continue. Only the pass after a backup

@@ -135,6 +135,21 @@ TEST_F(HousekeeperTest, ThinningMakesRoomAndRaisesTheAlert) {
   EXPECT_EQ(Thinning::Load(disk_, kDirectory)->last(), clock_.Now());
 }
 
+TEST_F(HousekeeperTest, APreviewDoesNotPredictARefusalThatUnmeasuredStepsCouldPrevent) {
+  const auto preview = [&] { return MakeHousekeeper().PreviewSnapshot(member_, {}).code(); };
+  LackRoomFor(5);
+  EXPECT_EQ(preview(), Code::kResourceExhausted);
+  config_.archive.emplace();
+  EXPECT_EQ(preview(), Code::kUnknown);
+  config_.disk.when_full = config::WhenFull::kRefuse;
+  EXPECT_EQ(preview(), Code::kResourceExhausted);
+  config_.disk.compress = true;
+  EXPECT_EQ(preview(), Code::kUnknown);
+  disk_.SetFreeBytes(0);  // not even an empty directory would leave enough
+  EXPECT_EQ(preview(), Code::kResourceExhausted);
+  EXPECT_EQ(Remaining(), "012345");
+}
+
 TEST_F(HousekeeperTest, DuringACorruptAlarmOnlyQuarantinedSnapshotsGo) {
   member_.alarms = {{.member_id = 1, .type = etcd::AlarmType::kCorrupt}};
   live_trouble_ = "corrupt";
