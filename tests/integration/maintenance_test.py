@@ -122,6 +122,21 @@ class Maintenance(VersionTest):
                 self.assertEqual([1, 1, 1], [each.value for each in page.select("member_up")])
                 self.command.output("status", "--config.file", config)
 
+    def test_below_the_floor_it_waits_for_a_pinned_backup(self) -> None:
+        backup = {"directory": "full", "disk": {"min_free": "1000TB"}}
+        section = cluster_section(self.etcd, backup=backup)
+        config = ("--config.file", write_config(self.state / "full.yaml", [section]))
+        start = ("maintenance", "start", self.names[0], *config)
+        self.etcd.etcdctl("put", "/sample", "1")
+        self.assertEqual(1, self.command.run(*start, "--dry-run").returncode)
+        refused = self.command.run(*start)
+        self.assertEqual(1, refused.returncode)
+        self.assertIn("backup take --pin 1d", refused.stderr)
+        self.assertEqual([], self.in_maintenance())
+        self.command.json("backup", "take", "--pin=1d", *config)
+        self.command.json(*start)
+        self.assertEqual(self.names[:1], self.in_maintenance())
+
     def test_the_daemon_with_authentication_and_backups(self) -> None:
         self.enable_authentication()
         member = self.names[0]

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "exporter/app/reclaim_sources.h"
+#include "exporter/backup/housekeeper.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
@@ -19,6 +21,7 @@
 #include "exporter/cli/output/confirm.h"
 #include "exporter/doctor/maintenance.h"
 #include "exporter/health/backup_sample.h"
+#include "exporter/snapshot/source.h"
 #include "exporter/upkeep/claim.h"
 #include "exporter/upkeep/local_member.h"
 
@@ -126,7 +129,22 @@ class MaintenanceCommand {
                                          : "there is none from the last hour";
     env_.progress.Step(fmt::format("{} a backup, because {}",
                                    flags_.dry_run.given() ? "would take" : "take", reason));
-    return flags_.dry_run.given() ? Status() : TakeBackup(backups);
+    return flags_.dry_run.given() ? CheckRoomForBackup(backups, look) : TakeBackup(backups);
+  }
+
+  Status CheckRoomForBackup(const BackupTarget& backups, const upkeep::Look& look) const {
+    const std::vector<snapshot::Source> members = snapshot::RankSources(look.view);
+    if (members.empty()) return {Code::kUnavailable, "no member can send a snapshot"};
+    CommandEnv command(console_);
+    const backup::ReclaimSources sources =
+        app::MakeReclaimSources(*backups.cluster, command.ForCopies());
+    const backup::Housekeeper housekeeper({.env = env_,
+                                           .cluster = backups.cluster->name,
+                                           .directory = backups.backup().directory,
+                                           .config = backups.backup(),
+                                           .sources = sources,
+                                           .now = env_.clock.Now()});
+    return housekeeper.PreviewSnapshot(members.front().status, {});
   }
 
   bool MatchesCluster(const backup::Manifest& manifest, const Files::Path& directory,
@@ -148,6 +166,11 @@ class MaintenanceCommand {
     CommandEnv command(console_);
     WARDEN_ASSIGN_OR_RETURN(const backup::Job job,
                             RunBackupJob(command, backups, request, context_.timeout, env_.stop));
+    // Reboot daemons and playbooks run this command too, so it leaves the floor to the operator.
+    if (job.state == backup::JobState::kFailed && job.database_bytes) {
+      return job.failure().AndRemedy(
+          {"to use the reserved space, first run ", {"backup take", {"--pin", "1d"}}});
+    }
     if (job.state != backup::JobState::kSucceeded) return job.failure();
     for (const std::string& id : job.backup_ids) {
       WARDEN_ASSIGN_OR_RETURN(const backup::Manifest taken,

@@ -85,6 +85,16 @@ TEST_F(SpaceTest, TouchesNothingWithoutABackup) {
   EXPECT_TRUE(work_->requests.empty());
 }
 
+TEST_F(SpaceTest, BelowTheFloorItLeavesEtcdAloneAndGivesTheManualSteps) {
+  Start();
+  disk_.SetFreeBytes(100'000'000);  // enough for the snapshot, but not for etcd's reserve
+  const Job job = Await(Ask());
+  EXPECT_EQ(job.state, JobState::kFailed);
+  EXPECT_TRUE(testing::HasParts(job.error, {"min_free", "backup take --pin", "defragment --"}));
+  EXPECT_EQ(Backups(), 0U);
+  EXPECT_TRUE(work_->requests.empty());
+}
+
 TEST_F(SpaceTest, BeginsAnewAfterAShutdown) {
   work_->waits = true;
   Start();
