@@ -29,8 +29,8 @@ std::optional<std::string> DecryptAes(AesInput input) {
       "aes-" + std::to_string(8 * input.key.size()) + (is_gcm ? "-gcm" : "-cbc");
   const std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> context(
       EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free);
-  std::string clear(input.ciphertext.size() + kAesBlockBytes, '\0');
-  auto* const out = reinterpret_cast<unsigned char*>(clear.data());
+  std::string plaintext(input.ciphertext.size() + kAesBlockBytes, '\0');
+  auto* const out = reinterpret_cast<unsigned char*>(plaintext.data());
   int written = 0;
   int last = 0;
   const auto add = [&](unsigned char* to, std::string_view bytes) {
@@ -49,8 +49,8 @@ std::optional<std::string> DecryptAes(AesInput input) {
       (!is_gcm || authenticate()) && add(out, input.ciphertext) &&
       EVP_DecryptFinal_ex(context.get(), out + written, &last) == 1;
   if (!is_done) return std::nullopt;
-  clear.resize(static_cast<std::size_t>(written) + static_cast<std::size_t>(last));
-  return clear;
+  plaintext.resize(static_cast<std::size_t>(written) + static_cast<std::size_t>(last));
+  return plaintext;
 }
 
 }  // namespace

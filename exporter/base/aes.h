@@ -1,4 +1,5 @@
-// Decrypts with AES. Both functions return nullopt if the key or the bytes are wrong.
+// Decrypts with AES. Both functions return nullopt if the key is wrong or the ciphertext is
+// damaged.
 #pragma once
 
 #include <optional>
@@ -9,7 +10,7 @@ namespace warden {
 
 bool IsAesKey(std::string_view key);
 
-// `sealed` is 16 bytes of IV and the ciphertext, with the padding of PKCS#7.
+// `sealed` is 16 bytes of IV and the ciphertext, with PKCS#7 padding.
 std::optional<std::string> DecryptAesCbc(std::string_view key, std::string_view sealed);
 // `sealed` is 12 bytes of nonce, the ciphertext, and 16 bytes of tag.
 std::optional<std::string> DecryptAesGcm(std::string_view key, std::string_view sealed,

@@ -7,13 +7,13 @@
 namespace warden {
 
 enum class Cause {
-  kNone,  // of a finding that is not from the diagnosis
-  // The member does not answer.
+  kNone,  // for findings that do not come from the diagnosis
+  // The member does not respond.
   kNoConnection,
   kHandshakeRefused,
   kCallHangs,
   kNotStarted,
-  // The member answers and does not work.
+  // The member responds, but cannot serve a linearizable read.
   kDiskHangs,
   kApplyStuck,
   kDefragmenting,
@@ -23,7 +23,7 @@ enum class Cause {
   kNoQuorum,
   kReadFails,
   kNoNewConnections,
-  // The member may still work.
+  // The member has a problem, but may still serve requests.
   kRestarts,
   kProcessorStarved,
   kDiskSlow,
@@ -53,7 +53,7 @@ enum class Cause {
   kWrongCluster,
   kNotListed,
   kDuplicateMember,
-  // The whole cluster.
+  // The problem affects the whole cluster.
   kDataLost,
   kClusterUnreachable,
   kWritesStall,

@@ -15,17 +15,17 @@
 namespace warden {
 namespace {
 
-constexpr Seconds kCoprocessEnd{10};
+constexpr Seconds kCoprocessExitTimeout{10};
 
-Status AwaitDescriptor(int descriptor, short event, Milliseconds patience) {
+Status AwaitDescriptor(int descriptor, short event, Milliseconds timeout) {
   pollfd watched{descriptor, event, 0};
-  const auto limit = std::min<Milliseconds::rep>(patience.count(), std::numeric_limits<int>::max());
+  const auto limit = std::min<Milliseconds::rep>(timeout.count(), std::numeric_limits<int>::max());
   if (RetryOnInterrupt([&] { return ::poll(&watched, 1, static_cast<int>(limit)); }) != 0)
     return {};
-  return {Code::kDeadlineExceeded, "the connection was silent for " + FormatDuration(patience)};
+  return {Code::kDeadlineExceeded, "the connection was silent for " + FormatDuration(timeout)};
 }
 
-Status ChannelEnded() {
+Status ChannelClosed() {
   return {Code::kUnavailable, "the connection was closed"};
 }
 
@@ -37,31 +37,31 @@ Channel::Channel(int input, int output) : input_(input), output_(output) {
   }
 }
 
-Status Channel::Write(std::string_view bytes, Milliseconds patience) const {
+Status Channel::Write(std::string_view bytes, Milliseconds timeout) const {
   while (!bytes.empty()) {
     const ssize_t count = ::write(output_, bytes.data(), bytes.size());
-    if (count < 0 && errno != EAGAIN && errno != EINTR) return ChannelEnded();
-    if (count < 0) WARDEN_RETURN_IF_ERROR(AwaitDescriptor(output_, POLLOUT, patience));
+    if (count < 0 && errno != EAGAIN && errno != EINTR) return ChannelClosed();
+    if (count < 0) WARDEN_RETURN_IF_ERROR(AwaitDescriptor(output_, POLLOUT, timeout));
     if (count > 0) bytes.remove_prefix(static_cast<std::size_t>(count));
   }
   return {};
 }
 
-Result<std::size_t> Channel::ReadSome(char* into, std::size_t count, Milliseconds patience) const {
+Result<std::size_t> Channel::ReadSome(char* into, std::size_t count, Milliseconds timeout) const {
   while (true) {
     const ssize_t got = ::read(input_, into, count);
     if (got > 0) return static_cast<std::size_t>(got);
-    if (got == 0 || (errno != EAGAIN && errno != EINTR)) return ChannelEnded();
-    WARDEN_RETURN_IF_ERROR(AwaitDescriptor(input_, POLLIN, patience));
+    if (got == 0 || (errno != EAGAIN && errno != EINTR)) return ChannelClosed();
+    WARDEN_RETURN_IF_ERROR(AwaitDescriptor(input_, POLLIN, timeout));
   }
 }
 
-Result<std::string> Channel::ReadLine(std::size_t bytes_max, Milliseconds patience) {
+Result<std::string> Channel::ReadLine(std::size_t bytes_max, Milliseconds timeout) {
   std::size_t end = buffer_.find('\n');
   while (end == std::string::npos) {
     if (buffer_.size() > bytes_max) return Status(Code::kResourceExhausted, "a line is too long");
     std::array<char, 4096> piece{};
-    WARDEN_ASSIGN_OR_RETURN(const std::size_t got, ReadSome(piece.data(), piece.size(), patience));
+    WARDEN_ASSIGN_OR_RETURN(const std::size_t got, ReadSome(piece.data(), piece.size(), timeout));
     buffer_.append(piece.data(), got);
     end = buffer_.find('\n', buffer_.size() - got);
   }
@@ -70,13 +70,13 @@ Result<std::string> Channel::ReadLine(std::size_t bytes_max, Milliseconds patien
   return line;
 }
 
-Result<std::string> Channel::Read(std::size_t count, Milliseconds patience) {
+Result<std::string> Channel::Read(std::size_t count, Milliseconds timeout) {
   std::string bytes = buffer_.substr(0, count);
   std::size_t done = bytes.size();
   buffer_.erase(0, done);
   bytes.resize(count);
   while (done < count) {
-    WARDEN_ASSIGN_OR_RETURN(const std::size_t got, ReadSome(&bytes[done], count - done, patience));
+    WARDEN_ASSIGN_OR_RETURN(const std::size_t got, ReadSome(&bytes[done], count - done, timeout));
     done += got;
   }
   return bytes;
@@ -105,8 +105,8 @@ Coprocess::Coprocess(Descriptor ours, Descriptor theirs, std::vector<std::string
 const Result<Ended>& Coprocess::Finish() {
   if (!thread_.joinable()) return ended_;
   ::shutdown(ours_.get(), SHUT_WR);
-  const SteadyTime end = SystemClock().Steady() + kCoprocessEnd;
-  while (channel_.Read(1, kCoprocessEnd).ok() && SystemClock().Steady() < end) continue;
+  const SteadyTime end = SystemClock().Steady() + kCoprocessExitTimeout;
+  while (channel_.Read(1, kCoprocessExitTimeout).ok() && SystemClock().Steady() < end) continue;
   thread_.request_stop();
   thread_.join();
   return ended_;

@@ -1,4 +1,4 @@
-// A stream of bytes in both directions to another program.
+// A bidirectional byte stream to another process.
 #pragma once
 
 #include <cstddef>
@@ -15,27 +15,27 @@
 namespace warden {
 
 // One thread may read while another writes. Each call fails with kDeadlineExceeded if no byte moves
-// for `patience`, and with kUnavailable if the other side has ended. SIGPIPE must be ignored.
+// for `timeout`, and with kUnavailable if the peer has closed the stream. SIGPIPE must be ignored.
 class Channel {
  public:
   // Does not close the descriptors, but makes them non-blocking.
   Channel(int input, int output);
   static Channel OfStandardStreams() { return {0, 1}; }
 
-  Status Write(std::string_view bytes, Milliseconds patience) const;
-  // Returns the line without its end. kResourceExhausted: it is longer than `bytes_max`.
-  Result<std::string> ReadLine(std::size_t bytes_max, Milliseconds patience);
-  Result<std::string> Read(std::size_t count, Milliseconds patience);
+  Status Write(std::string_view bytes, Milliseconds timeout) const;
+  // Returns the line without its newline. Fails with kResourceExhausted if it exceeds `bytes_max`.
+  Result<std::string> ReadLine(std::size_t bytes_max, Milliseconds timeout);
+  Result<std::string> Read(std::size_t count, Milliseconds timeout);
 
  private:
-  Result<std::size_t> ReadSome(char* into, std::size_t count, Milliseconds patience) const;
+  Result<std::size_t> ReadSome(char* into, std::size_t count, Milliseconds timeout) const;
 
   int input_;
   int output_;
   std::string buffer_;
 };
 
-// A program whose standard input and output are a channel.
+// A child process whose standard input and output are connected to a channel.
 class Coprocess {
  public:
   static Result<std::unique_ptr<Coprocess>> Start(std::vector<std::string> argv);
@@ -45,8 +45,8 @@ class Coprocess {
   Coprocess& operator=(const Coprocess&) = delete;
 
   Channel& channel() { return channel_; }
-  // Ends the input of the program and waits for its end. A program that still runs after some
-  // seconds is stopped. Fails as RunProgram.
+  // Closes the child's input and waits for it to exit. Stops it if it is still running after a
+  // grace period. Fails like RunProgram.
   const Result<Ended>& Finish();
 
  private:

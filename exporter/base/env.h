@@ -1,5 +1,5 @@
-// The environment of a procedure: everything through which it reaches the machine and the user.
-// A caller replaces the parts that it needs, and a test puts its fakes here.
+// The environment of a procedure: everything through which it reaches the host and the user. A
+// caller replaces the parts that it needs, and a test puts its fakes here.
 #pragma once
 
 #include <stop_token>

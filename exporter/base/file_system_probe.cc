@@ -13,8 +13,8 @@
 namespace warden {
 namespace {
 
-// A share answers other calls from its cache, but asks its server for the free space.
-// Allocates nothing, so it is safe after fork.
+// A network file system serves other calls from its cache, but must ask its server for the free
+// space. Allocates nothing, so it is safe after fork.
 void QueryFirstFileSystem(const std::vector<std::filesystem::path>& paths) {
   struct statvfs info = {};
   for (const std::filesystem::path& path : paths) {

@@ -114,9 +114,9 @@ std::string UnwrapKeys(std::string_view text, bool is_from_init) {
   while (!(text = Trim(text)).empty()) {
     if (TakePhrase(text, kKeyLabel)) lines += kKeyLabel;
     // In a handwritten file, this is more likely a 128-bit key than half of a wrapped one.
-    const bool is_whole =
+    const bool is_short_key =
         !is_from_init && Trim(text.substr(0, text.find('\n'))).size() == kGeneratedKeyDigits / 2;
-    const std::optional<std::string> key = is_whole ? std::nullopt : TakeGeneratedKey(text);
+    const std::optional<std::string> key = is_short_key ? std::nullopt : TakeGeneratedKey(text);
     if (!key) {
       const std::string_view line = TakeKeyLine(text);
       if (!line.starts_with("age1"))
@@ -124,7 +124,7 @@ std::string UnwrapKeys(std::string_view text, bool is_from_init) {
       continue;
     }
     lines += *key + "\n";
-    // More keys may have been joined to this line. A remark there must not become a key.
+    // More keys may have been joined to this line. A note there must not become a key.
     std::string_view rest = TakeKeyLine(text);
     while (const auto joined = TakeGeneratedKey(rest)) lines += *joined + "\n";
   }

@@ -1,4 +1,5 @@
-// Requests over a Unix socket. Each side sends one message, and ends it by closing its direction.
+// Requests over a Unix socket. Each side sends one message, and ends it by shutting down its write
+// side.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// A copy of a small file that stays readable after this process has given up its rights.
+// A copy of a small file that stays readable after this process has dropped its privileges.
 #pragma once
 
 #include <filesystem>
@@ -9,7 +9,7 @@
 
 namespace warden {
 
-// No disk has the content, and programs that this process starts cannot read it.
+// The content never reaches a disk, and child processes do not inherit it.
 class MemoryFile {
  public:
   static Result<std::unique_ptr<MemoryFile>> Create(std::string_view content);

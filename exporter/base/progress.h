@@ -14,7 +14,7 @@ namespace warden {
 // caller shows no progress, so check it before a call.
 using ByteProgress = std::function<void(std::uint64_t bytes_done, std::uint64_t bytes_total)>;
 
-// Texts are single lines without a line break at the end.
+// Every message is a single line without a trailing newline.
 class ProgressSink {
  public:
   virtual ~ProgressSink() = default;
@@ -23,7 +23,7 @@ class ProgressSink {
   virtual void Step(const std::string& line) = 0;
   // Reports a step that a terminal shows only with --verbose.
   virtual void Detail(const std::string& line) { Step(line); }
-  // Reports a warning or a remark that is not a part of the result.
+  // Reports a warning or a note that is not part of the result.
   virtual void Note(const std::string& line) = 0;
   // Begins a long task. The task ends when the last copy of the returned function is destroyed.
   virtual ByteProgress Measure(const std::string& task) = 0;

@@ -1,4 +1,4 @@
-// Lets a record list a Result, or a map whose keys are ids: `fields("peers", ById(peers))`.
+// Adapters for serializing a Result, or a map keyed by ID: `fields("peers", ById(peers))`.
 #pragma once
 
 #include "exporter/base/record.h"

@@ -1,4 +1,4 @@
-// Objects that all parts of the process share while at least one part uses them.
+// Process-wide shared objects that exist only while someone uses them.
 #pragma once
 
 #include <map>
@@ -12,15 +12,15 @@ namespace warden {
 template <typename Key, typename Value>
 class SharedByKey {
  public:
-  // Returns the living object with this key, or else the result of `make()`.
+  // Returns the existing object for this key, or creates one with `make()`.
   template <typename Make>
   std::shared_ptr<Value> Get(const Key& key, const Make& make) WARDEN_EXCLUDES(mutex_) {
     const MutexLock lock(mutex_);
-    if (std::shared_ptr<Value> living = values_[key].lock()) return living;
+    if (std::shared_ptr<Value> existing = values_[key].lock()) return existing;
     std::erase_if(values_, [](const auto& each) { return each.second.expired(); });
-    std::shared_ptr<Value> made = make();
-    values_[key] = made;
-    return made;
+    std::shared_ptr<Value> created = make();
+    values_[key] = created;
+    return created;
   }
 
  private:
@@ -28,11 +28,11 @@ class SharedByKey {
   std::map<Key, std::weak_ptr<Value>> values_ WARDEN_GUARDED_BY(mutex_);
 };
 
-// The one living object of this type. The arguments are used if there is none.
+// Returns the shared instance of this type. The arguments are used only if it must be created.
 template <typename Value, typename... Arguments>
 std::shared_ptr<Value> GetShared(const Arguments&... arguments) {
-  static SharedByKey<bool, Value> one;
-  return one.Get(true, [&] { return std::make_shared<Value>(arguments...); });
+  static SharedByKey<bool, Value> instances;
+  return instances.Get(true, [&] { return std::make_shared<Value>(arguments...); });
 }
 
 }  // namespace warden

@@ -1,5 +1,5 @@
-// Threads for tasks that mostly wait. The pool starts a thread only when a task finds no free
-// thread, and ends the threads that it no longer needs.
+// A thread pool for tasks that mostly wait. It starts a thread only when none is idle, and stops
+// the threads that it no longer needs.
 #pragma once
 
 #include <cstddef>
@@ -19,7 +19,7 @@ namespace warden {
 // Thread-safe. The destructor drops the tasks that have not begun, and cancels the others.
 class TaskPool {
  public:
-  // A task must end soon after its token is requested.
+  // A task must return soon after a stop is requested.
   using Task = std::function<void(const std::stop_token&)>;
   using Ticket = std::pair<SteadyTime, std::uint64_t>;
 
@@ -28,16 +28,16 @@ class TaskPool {
   TaskPool(const TaskPool&) = delete;
   TaskPool& operator=(const TaskPool&) = delete;
 
-  // The delay is measured by the clock of the machine.
+  // The delay is measured on the system's steady clock, even in tests.
   Ticket RunAfter(Nanoseconds delay, Task task) WARDEN_EXCLUDES(mutex_);
   // Returns false if the task has already begun.
   bool Cancel(const Ticket& ticket) WARDEN_EXCLUDES(mutex_);
 
  private:
   void Work() WARDEN_EXCLUDES(mutex_);
-  // Waits for the next task that is due. Returns an empty task when the pool ends.
+  // Waits for the next task that is due. Returns an empty task when the pool shuts down.
   Task Take() WARDEN_EXCLUDES(mutex_);
-  // Called after a task. Returns whether enough other threads are free, so that this thread ends.
+  // Called after each task. Returns true if enough other threads are idle, so this one can exit.
   bool Retire() WARDEN_EXCLUDES(mutex_);
   void StartThreadIfNoneIsFree() WARDEN_REQUIRES(mutex_);
 

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::string_view kInUseName = ".in-use";
 
-// Other users can create entries in /var/tmp, so only own directories are touched.
+// Other users can create entries in /var/tmp, so only this user's directories are touched.
 void RemoveLeftOverDirectories(Files& files, const Files::Path& parent) {
   const auto entries = files.List(parent).IgnoreError("leftovers only take up space");
   if (!entries) return;
@@ -39,7 +39,8 @@ Result<std::unique_ptr<TemporaryDirectory>> TemporaryDirectory::Create(Files& fi
   const std::uint64_t name = std::uniform_int_distribution<std::uint64_t>()(random);
   const Files::Path path = parent / (std::string(kTemporaryDirectoryPrefix) + FormatId(name));
   WARDEN_RETURN_IF_ERROR(files.MakeDirectories(path));
-  // The lock gets its name when it is held, so no other process takes the directory for left over.
+  // The lock file is renamed only once it is locked. Otherwise another process could mistake the
+  // directory for a leftover.
   Result<std::unique_ptr<FileLock>> lock = files.Lock(path / ".new");
   if (!lock.ok()) {
     // Without its lock file, no later run would recognize the directory as left over.

@@ -1,4 +1,4 @@
-// A directory for files that are needed only for a while.
+// A temporary directory that is cleaned up even if its process is killed.
 #pragma once
 
 #include <memory>
@@ -9,7 +9,7 @@
 
 namespace warden {
 
-// Only its owner can enter it. It is removed with its content when the object goes.
+// Only its owner can access it. The destructor removes it and its contents.
 class TemporaryDirectory {
  public:
   // Makes a new directory in `parent`. First removes the directories that killed processes of the

@@ -1,4 +1,4 @@
-// Tells a preview whether a file could be made, without making one.
+// Checks whether a file could be created, without creating one. Dry runs use this.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +11,11 @@ namespace warden {
 // Asks the kernel about the directory, or about its nearest parent if it does not exist yet.
 Status CheckWritable(const std::filesystem::path& directory);
 
-// False if that is unknown.
+// Returns false if the file system cannot be queried.
 bool IsOnReadOnlyDisk(const std::filesystem::path& path);
 
-// Whether the permissions certainly keep this user from writing. The user can have further groups,
-// so a file that its group may write is not closed.
+// Whether the permissions definitely prevent this user from writing. The user's groups are unknown,
+// so a group-writable file counts as writable.
 bool IsClosedTo(const std::filesystem::path& path, std::uint32_t user);
 
 }  // namespace warden

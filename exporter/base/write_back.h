@@ -1,5 +1,5 @@
-// Bounds the bytes of a growing file that have yet to reach the disk. An fsync of etcd's WAL waits
-// behind them, so a writer that runs ahead of a slow disk stalls the cluster for seconds.
+// Bounds the bytes of a growing file that have yet to reach the disk. An fsync of etcd's WAL queues
+// after them, so a writer that runs ahead of a slow disk stalls the cluster for seconds.
 #pragma once
 
 #include <cstdint>

@@ -14,7 +14,7 @@ Status MemberDown() {
   return {Code::kUnavailable, "m 1 is down", Remedy("run ", replace, " there"), kMemberDown};
 }
 
-TEST(Status, KeepsItsReasonAndRemedyOnTheWayUp) {
+TEST(Status, KeepsReasonAndRemedyWhenWrapped) {
   const Status status =
       MemberDown().WithContext("back up").WithCode(Code::kAborted).AndRemedy("or wait");
   EXPECT_EQ(status.code(), Code::kAborted);
@@ -42,7 +42,7 @@ struct StatusReply {
   void ListFields(RecordFields& fields) { fields("status", status); }
 };
 
-TEST(Status, SurvivesTheWayBetweenProcesses) {
+TEST(Status, RoundTripsThroughJson) {
   for (const Status& sent : {Status(), MemberDown(), Status(Code::kDataLoss, "no remedy")}) {
     const auto reply =
         ReadRecord<StatusReply>(*ParseJson(DumpJson(WriteRecord(StatusReply{sent}))));
@@ -54,7 +54,7 @@ TEST(Status, SurvivesTheWayBetweenProcesses) {
   }
 }
 
-TEST(Remedy, IsEqualHoweverItWasPutTogether) {
+TEST(Remedy, EqualityIgnoresHowItWasBuilt) {
   EXPECT_EQ(Remedy("first ").Then(Remedy("run ", {"status"})).Then("").Then(" again"),
             Remedy("first run ", {"status"}, " again"));
   EXPECT_TRUE(Remedy("").empty());

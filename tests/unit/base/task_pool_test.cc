@@ -9,7 +9,7 @@
 namespace warden {
 namespace {
 
-TEST(TaskPool, RunsTasksSideBySide) {
+TEST(TaskPool, RunsTasksConcurrently) {
   std::latch all(4);
   TaskPool pool(3);
   for (int i = 0; i < 3; ++i) {
@@ -34,7 +34,7 @@ TEST(TaskPool, RunsADueTaskBeforeAnOlderTaskThatIsNotDue) {
   EXPECT_EQ(order, "soon");
 }
 
-TEST(TaskPool, CancelsRunningTasksAtItsEnd) {
+TEST(TaskPool, DestructorCancelsRunningTasks) {
   std::atomic<bool> was_cancelled = false;
   std::latch begun(1);
   {
