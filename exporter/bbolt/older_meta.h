@@ -1,4 +1,4 @@
-// Views of a database under another meta page than its newest.
+// Opens a database through a meta page other than its newest.
 #pragma once
 
 #include <cstdint>
