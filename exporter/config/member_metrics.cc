@@ -5,7 +5,7 @@ namespace {
 
 constexpr Seconds kReadingIntervalMax{120};
 
-void ReadPageUrls(Reading& reading, const TreeNode& node, MemberMetricsConfig& pages) {
+void ReadMetricsUrls(Reading& reading, const TreeNode& node, MemberMetricsConfig& settings) {
   if (!Expect(reading, node, Kind::kList)) return;
   for (const TreeNode& child : node.children) {
     std::optional<std::string> url = ReadText(reading, child);
@@ -13,54 +13,54 @@ void ReadPageUrls(Reading& reading, const TreeNode& node, MemberMetricsConfig& p
     constexpr std::string_view kPath = "/metrics";
     if (url->starts_with("http") && url->ends_with(kPath)) url->resize(url->size() - kPath.size());
     const Result<Endpoint> endpoint = ParseEndpoint(*url);
-    if (reading.Check(child, endpoint.status())) pages.urls.push_back(*endpoint);
+    if (reading.Check(child, endpoint.status())) settings.urls.push_back(*endpoint);
   }
 }
 
-void ReadPageInterval(Reading& reading, const TreeNode& node, MemberMetricsConfig& pages) {
+void ReadMetricsInterval(Reading& reading, const TreeNode& node, MemberMetricsConfig& settings) {
   const auto interval = ReadSeconds(reading, node);
   if (!interval) return;
   if (*interval == Seconds(0) || *interval > kReadingIntervalMax) {
     reading.Fail(node, "must be from 1s to 2m");
   }
-  pages.interval = *interval;
+  settings.interval = *interval;
 }
 
 constexpr Field<MemberMetricsConfig> kMemberMetricsFields[] = {
     {"enabled", false,
-     [](Reading& reading, const TreeNode& node, MemberMetricsConfig& pages) {
-       pages.enabled = ReadFlag(reading, node).value_or(true);
+     [](Reading& reading, const TreeNode& node, MemberMetricsConfig& settings) {
+       settings.enabled = ReadFlag(reading, node).value_or(true);
      }},
-    {"interval", false, ReadPageInterval},
-    {"urls", false, ReadPageUrls},
+    {"interval", false, ReadMetricsInterval},
+    {"urls", false, ReadMetricsUrls},
     {"port", false,
-     [](Reading& reading, const TreeNode& node, MemberMetricsConfig& pages) {
+     [](Reading& reading, const TreeNode& node, MemberMetricsConfig& settings) {
        const auto port = ReadNumber(reading, node, 1, 65'535);
-       if (port) pages.port = static_cast<std::uint16_t>(*port);
+       if (port) settings.port = static_cast<std::uint16_t>(*port);
      }},
     {"scheme", false,
-     [](Reading& reading, const TreeNode& node, MemberMetricsConfig& pages) {
-       ReadTextInto(reading, node, pages.scheme);
-       if (pages.scheme != "http" && pages.scheme != "https") {
+     [](Reading& reading, const TreeNode& node, MemberMetricsConfig& settings) {
+       ReadTextInto(reading, node, settings.scheme);
+       if (settings.scheme != "http" && settings.scheme != "https") {
          reading.Fail(node, "must be http or https");
        }
      }},
     {"proxy", false,
-     [](Reading& reading, const TreeNode& node, MemberMetricsConfig& pages) {
-       pages.proxy = ReadFlag(reading, node).value_or(false);
+     [](Reading& reading, const TreeNode& node, MemberMetricsConfig& settings) {
+       settings.proxy = ReadFlag(reading, node).value_or(false);
      }},
 };
 
 }  // namespace
 
 void ReadMemberMetrics(Reading& reading, const TreeNode& node, ClusterConfig& cluster) {
-  MemberMetricsConfig& pages = cluster.member_metrics;
-  ReadMapping(reading, node, kMemberMetricsFields, pages);
+  MemberMetricsConfig& settings = cluster.member_metrics;
+  ReadMapping(reading, node, kMemberMetricsFields, settings);
   if (node.kind != Kind::kMapping) return;
   if (node.Find("scheme") != nullptr && node.Find("port") == nullptr) {
     reading.Fail(*node.Find("scheme"), "has no effect without port", "add port, or remove scheme");
   }
-  if (pages.proxy && !pages.enabled) {
+  if (settings.proxy && !settings.enabled) {
     reading.Fail(*node.Find("proxy"), "contradicts enabled: false", "remove one of the two keys");
   }
 }

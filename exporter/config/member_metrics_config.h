@@ -1,4 +1,4 @@
-// The section clusters[].member_metrics: how the members' own /metrics pages are read.
+// The section clusters[].member_metrics: how the members' own /metrics endpoints are scraped.
 #pragma once
 
 #include <cstdint>
@@ -13,13 +13,13 @@ namespace warden::config {
 
 struct MemberMetricsConfig {
   bool enabled = true;
-  Seconds interval{15};  // the shortest time between two readings while the cluster works
-  // Where the pages are, if not at the client port: one URL for each configured endpoint, or the
-  // same port on the host of each endpoint.
+  Seconds interval{15};  // the minimum time between scrapes of a working cluster
+  // Where the metrics are served, if not on the client port: either one URL for each configured
+  // endpoint, or one port on every endpoint's host.
   std::vector<Endpoint> urls;
   std::optional<std::uint16_t> port;
-  std::string scheme = "http";  // at `port`
-  bool proxy = false;           // the daemon passes the pages on to Prometheus
+  std::string scheme = "http";  // applies to `port`
+  bool proxy = false;           // the daemon forwards the members' metrics to Prometheus
   friend bool operator==(const MemberMetricsConfig&, const MemberMetricsConfig&) = default;
 };
 

@@ -19,7 +19,7 @@ struct PastedFields {
   std::string month;
   std::string day;
   std::string clock;
-  std::string half_of_day;  // "am", "pm" or empty
+  std::string am_pm;  // "am", "pm" or empty
   std::string zone;
 };
 
@@ -27,7 +27,7 @@ std::string TwoDigits(int number) {
   return (number < 10 ? "0" : "") + std::to_string(number);
 }
 
-// Returns false if the word is no part of a time, or repeats a part.
+// Returns false if the word is not part of a time, or repeats a part.
 bool AddWord(const std::string& word, PastedFields& fields) {
   const auto set = [](std::string& field, const std::string& value) {
     const bool is_new = field.empty();
@@ -40,7 +40,7 @@ bool AddWord(const std::string& word, PastedFields& fields) {
     return set(fields.month, TwoDigits(static_cast<int>(month - months.begin()) + 1));
   }
   if (RE2::FullMatch(word, "mon|tue|wed|thu|fri|sat|sun")) return fields.clock.empty();
-  if (word == "am" || word == "pm") return set(fields.half_of_day, word);
+  if (word == "am" || word == "pm") return set(fields.am_pm, word);
   if (RE2::FullMatch(word, R"(\d{4})")) return set(fields.year, word);
   if (int day = 0; RE2::FullMatch(word, R"((\d\d?))", &day)) return set(fields.day, TwoDigits(day));
   if (RE2::FullMatch(word, R"(\d\d?:\d\d(:\d\d(\.\d+)?)?)")) return set(fields.clock, word);
@@ -49,20 +49,20 @@ bool AddWord(const std::string& word, PastedFields& fields) {
     return set(fields.year, date.year) && set(fields.month, date.month) &&
            set(fields.day, date.day);
   }
-  // Go prints the name of the zone behind its offset.
+  // Go prints the zone's name after its offset.
   if (RE2::FullMatch(fields.zone, R"([-+]\d{4})")) return RE2::FullMatch(word, "utc|[a-z]{2,4}t");
   return !fields.clock.empty() && RE2::FullMatch(word, R"([a-z]{1,5}|[-+]\d\d(:?\d\d)?)") &&
          set(fields.zone, word);
 }
 
-// Returns false if the hour does not exist on a clock of twelve hours.
-bool ToFullDay(PastedFields& fields) {
+// Returns false if the hour is invalid on a 12-hour clock.
+bool To24HourClock(PastedFields& fields) {
   int hour = 0;
   std::string rest;
   if (!RE2::FullMatch(fields.clock, R"((\d+)(:.*))", &hour, &rest) || hour < 1 || hour > 12) {
     return false;
   }
-  fields.clock = TwoDigits(hour % 12 + (fields.half_of_day == "pm" ? 12 : 0)) + rest;
+  fields.clock = TwoDigits(hour % 12 + (fields.am_pm == "pm" ? 12 : 0)) + rest;
   return true;
 }
 
@@ -81,7 +81,7 @@ std::optional<std::string> RewritePastedTime(std::string_view text, WallTime now
     if (!word.empty() && !AddWord(std::string(word), fields)) return std::nullopt;
   }
   if (fields.month.empty() || fields.day.empty() || fields.clock.empty()) return std::nullopt;
-  if (!fields.half_of_day.empty() && !ToFullDay(fields)) return std::nullopt;
+  if (!fields.am_pm.empty() && !To24HourClock(fields)) return std::nullopt;
   const std::string month_and_day = fields.month + "-" + fields.day;
   if (fields.year.empty()) {
     const std::string tomorrow = Absolute(now + std::chrono::days(1));

@@ -9,10 +9,10 @@
 
 namespace warden::config {
 
-// Reads the small letters of `date`, journalctl, systemctl, `kubectl describe`, the logs of Go and
-// Python, and the id of a backup. Returns "2026-12-24 10:15:00.5", with the zone behind it if the
-// text has one. Without a year, the date is the last one that is not after tomorrow. nullopt: the
-// text has none of these forms.
+// Accepts the lowercased formats of `date`, journalctl, systemctl, `kubectl describe`, Go and
+// Python logs, and backup IDs. Returns "2026-12-24 10:15:00.5", followed by the zone if the text
+// has one. Without a year, picks the latest such date that is not after tomorrow. Returns nullopt
+// for any other format.
 std::optional<std::string> RewritePastedTime(std::string_view text, WallTime now);
 
 }  // namespace warden::config

@@ -52,7 +52,7 @@ std::optional<Result<WallTime>> ParseUnixTime(std::string_view text) {
   if (text.size() == 13 && IsDigits(text)) {
     return ParseUnixTime(std::string(text).insert(10, "."));
   }
-  // 20261224 or 1015 are not meant as seconds of the year 1970.
+  // A number such as 20261224 or 1015 is not meant as a Unix time in 1970.
   const Seconds seconds(ParseNumber<std::int64_t>(whole).value_or(0));
   if (whole.size() != 10 || seconds > kUnixSecondsMax) {
     return Status(Code::kFailedPrecondition,
@@ -89,9 +89,9 @@ std::string_view TakeDate(std::string_view& text) {
   return date;
 }
 
-// `shown` is the time at which a clock in UTC shows what was typed.
-Result<WallTime> FromZone(WallTime shown, const TimeZone& zone) {
-  const Occurrence found = zone.FromCivil(TimeZone().ToCivil(shown));
+// `as_utc` is the typed date and time, interpreted as UTC.
+Result<WallTime> FromZone(WallTime as_utc, const TimeZone& zone) {
+  const Occurrence found = zone.FromCivil(TimeZone().ToCivil(as_utc));
   if (found.kind == Occurrence::Kind::kSkipped) {
     return Status(Code::kFailedPrecondition, "this time was skipped by a daylight saving change",
                   "add the offset from UTC");
@@ -102,7 +102,7 @@ Result<WallTime> FromZone(WallTime shown, const TimeZone& zone) {
                   "write \"" + FormatInZone(found.first, zone) + "\" or \"" +
                       FormatInZone(found.second, zone) + "\"");
   }
-  return found.first + (shown - std::chrono::floor<Seconds>(shown));
+  return found.first + (as_utc - std::chrono::floor<Seconds>(as_utc));
 }
 
 Result<WallTime> ParseCalendarTime(std::string_view text, WallTime now, const TimeZone& zone) {
@@ -117,21 +117,22 @@ Result<WallTime> ParseCalendarTime(std::string_view text, WallTime now, const Ti
   if (clock.size() == 5) clock += ":00";
   const WallTime day =
       now + offset.value_or(zone.OffsetAt(now)) - std::chrono::hours(date == "yesterday" ? 24 : 0);
-  const Result<WallTime> shown = ParseTime(
+  const Result<WallTime> as_utc = ParseTime(
       (is_iso ? std::string(date) : Absolute(day).substr(0, kDateLength)) + "T" + clock + "Z");
-  if (!shown.ok()) return NotATime();
+  if (!as_utc.ok()) return NotATime();
   if (!rest.empty() && !offset) {
     if (rest.size() > 5 || !HasOnly(rest, "")) return NotATime();
     // Several zones share an abbreviation, so only that of the user's own zone is understood.
-    const Occurrence found = zone.FromCivil(TimeZone().ToCivil(*shown));
+    const Occurrence found = zone.FromCivil(TimeZone().ToCivil(*as_utc));
     for (const WallTime each : {found.first, found.second}) {
-      if (is_iso && ToLower(zone.AbbreviationAt(each)) == rest) return *shown - zone.OffsetAt(each);
+      if (is_iso && ToLower(zone.AbbreviationAt(each)) == rest)
+        return *as_utc - zone.OffsetAt(each);
     }
     return Status(Code::kFailedPrecondition, "\"" + std::string(rest) + "\" is ambiguous",
                   "use the 24-hour clock, and UTC or an offset such as +01:00");
   }
   WARDEN_ASSIGN_OR_RETURN(const WallTime time,
-                          offset ? Result<WallTime>(*shown - *offset) : FromZone(*shown, zone));
+                          offset ? Result<WallTime>(*as_utc - *offset) : FromZone(*as_utc, zone));
   if (!date.empty() || time <= now) return time;
   return Status(Code::kFailedPrecondition, "this time is in the future",
                 "add a date or \"yesterday\" before it");

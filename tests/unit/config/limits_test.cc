@@ -1,4 +1,4 @@
-// The section with the limits of the findings.
+// Tests the `limits` section, which has the thresholds of the diagnosis.
 #include <gtest/gtest.h>
 
 #include <string>

@@ -1,4 +1,4 @@
-// The section that says where the members' metrics pages are.
+// Tests the `member_metrics` section, which says where to scrape the members.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -22,10 +22,10 @@ TEST_F(MemberMetricsFile, TakesAUrlWithOrWithoutThePath) {
   for (const std::string url : {"http://e:2381", "http://e:2381/metrics"}) {
     const auto config = LoadText(File("{urls: ['" + url + "'], interval: 30s, proxy: true}"));
     ASSERT_TRUE(config.ok()) << config.status().message();
-    const MemberMetricsConfig& pages = (*config)->clusters[0].member_metrics;
-    EXPECT_EQ(pages.urls.at(0).url, "http://e:2381");
-    EXPECT_EQ(pages.interval, Seconds(30));
-    EXPECT_TRUE(pages.proxy);
+    const MemberMetricsConfig& settings = (*config)->clusters[0].member_metrics;
+    EXPECT_EQ(settings.urls.at(0).url, "http://e:2381");
+    EXPECT_EQ(settings.interval, Seconds(30));
+    EXPECT_TRUE(settings.proxy);
   }
 }
 

@@ -16,7 +16,7 @@ Result<WallTime> ParseInBerlin(const std::string& text) {
   return ParseTypedTime(text, *ParseTime("2026-12-24T23:30:00Z"), *TimeZone::Load("Europe/Berlin"));
 }
 
-std::string Understood(const std::string& text) {
+std::string ParseAndFormat(const std::string& text) {
   const Result<WallTime> time = ParseInBerlin(text);
   return time.ok() ? FormatTime(*time) : time.error().message();
 }
@@ -42,7 +42,7 @@ TEST(TypedTime, ReadsEveryPrintedTimeAsTheSameMomentInEveryZone) {
   }
 }
 
-TEST(TypedTime, HasTheFormsThatPeopleType) {
+TEST(TypedTime, ParsesTypedFormats) {
   for (const auto& [text, expected] : std::initializer_list<std::pair<const char*, const char*>>{
            {"now", "2026-12-24T23:30:00.000Z"},
            {"10m ago", "2026-12-24T23:20:00.000Z"},
@@ -56,11 +56,11 @@ TEST(TypedTime, HasTheFormsThatPeopleType) {
            {"2026-12-24", "2026-12-23T23:00:00.000Z"},
            {"1798107300", "2026-12-24T10:15:00.000Z"},
            {"@1798107300.25", "2026-12-24T10:15:00.250Z"}}) {
-    EXPECT_EQ(Understood(text), expected) << text;
+    EXPECT_EQ(ParseAndFormat(text), expected) << text;
   }
 }
 
-TEST(TypedTime, HasTheFormsThatProgramsPrint) {
+TEST(TypedTime, ParsesFormatsPrintedByOtherTools) {
   for (const auto& [text, expected] : std::initializer_list<std::pair<const char*, const char*>>{
            {"Thu Dec 24 10:15:00 UTC 2026", "2026-12-24T10:15:00.000Z"},  // date
            {"Thu Dec  3 10:15:00 PM CET 2026", "2026-12-03T21:15:00.000Z"},
@@ -78,7 +78,7 @@ TEST(TypedTime, HasTheFormsThatProgramsPrint) {
            {"2026-12-24 10:15:00.123456 +0000 UTC", "2026-12-24T10:15:00.123Z"},
            {"2026-12-24 10:15:00,123", "2026-12-24T09:15:00.123Z"},  // Patroni
            {"20261224T101500042Z-3fa9c1d2", "2026-12-24T10:15:00.042Z"}}) {
-    EXPECT_EQ(Understood(text), expected) << text;
+    EXPECT_EQ(ParseAndFormat(text), expected) << text;
   }
 }
 
