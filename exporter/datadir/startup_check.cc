@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kMemberFileBytesMax = std::size_t{1} << 30;
 constexpr std::size_t kHexDigits = 16;
 
-Result<bool> IsSnapFileWhole(Files& files, const Files::Path& path) {
+Result<bool> IsSnapFileIntact(Files& files, const Files::Path& path) {
   WARDEN_ASSIGN_OR_RETURN(const std::string bytes, files.ReadAll(path, kMemberFileBytesMax));
   std::uint64_t crc = 0;
   std::string_view data;
@@ -27,7 +27,7 @@ Result<bool> IsSnapFileWhole(Files& files, const Files::Path& path) {
   return fields.complete() && !data.empty() && Crc32c().Add(data).value() == crc;
 }
 
-// The index of the newest snapshot that the log has committed and whose file is whole; 0: none.
+// Returns the index of the newest committed snapshot whose file is intact, or 0 if there is none.
 Result<std::uint64_t> FindSnapshot(Files& files, const StoppedMember& member, const LogState& log) {
   WARDEN_ASSIGN_OR_RETURN(const auto snaps,
                           ListNumbered(files, member.data_dir / "member" / "snap", ".snap"));
@@ -36,22 +36,22 @@ Result<std::uint64_t> FindSnapshot(Files& files, const StoppedMember& member, co
     if (!member.reads_snap_files) return *index;
     const auto file = std::ranges::find(snaps, *index, &NumberedFile::index);
     if (file == snaps.end()) continue;
-    WARDEN_ASSIGN_OR_RETURN(const bool is_whole, IsSnapFileWhole(files, file->path));
-    if (is_whole) return *index;
+    WARDEN_ASSIGN_OR_RETURN(const bool is_intact, IsSnapFileIntact(files, file->path));
+    if (is_intact) return *index;
   }
   return std::uint64_t{0};
 }
 
-Result<LogState> ReadParts(Files& files, const std::vector<NumberedFile>& parts) {
-  if (parts.empty()) return Status(Code::kDataLoss, "its WAL is missing");
+Result<LogState> ReadWalSegments(Files& files, const std::vector<NumberedFile>& segments) {
+  if (segments.empty()) return Status(Code::kDataLoss, "its WAL is missing");
   LogState log;
-  for (std::size_t i = 0; i < parts.size(); ++i) {
-    const Files::Path& path = parts[i].path;
-    if (i > 0 && parts[i].first != parts[i - 1].first + 1) {
+  for (std::size_t i = 0; i < segments.size(); ++i) {
+    const Files::Path& path = segments[i].path;
+    if (i > 0 && segments[i].first != segments[i - 1].first + 1) {
       return Status(Code::kDataLoss, "the WAL file before " + path.string() + " is missing");
     }
     WARDEN_ASSIGN_OR_RETURN(const std::string bytes, files.ReadAll(path, kMemberFileBytesMax));
-    WARDEN_RETURN_IF_ERROR(ReadWalFile(bytes, i + 1 == parts.size(), log)
+    WARDEN_RETURN_IF_ERROR(ReadWalFile(bytes, i + 1 == segments.size(), log)
                                .WithContext("the WAL file " + path.string()));
   }
   return log;
@@ -75,8 +75,8 @@ Result<std::vector<NumberedFile>> ListNumbered(Files& files, const Files::Path& 
 }
 
 Result<LogState> ReadLog(Files& files, const Files::Path& directory) {
-  WARDEN_ASSIGN_OR_RETURN(const auto parts, ListNumbered(files, directory, ".wal"));
-  return ReadParts(files, parts);
+  WARDEN_ASSIGN_OR_RETURN(const auto segments, ListNumbered(files, directory, ".wal"));
+  return ReadWalSegments(files, segments);
 }
 
 Result<bool> HasV2KeysInSnapFile(Files& files, const Files::Path& data_dir) {
@@ -89,16 +89,16 @@ Result<bool> HasV2KeysInSnapFile(Files& files, const Files::Path& data_dir) {
 
 Result<LogState> CheckLogAndSnapshots(Files& files, const StoppedMember& member) {
   const Files::Path directory = member.wal_dir.value_or(member.data_dir / "member" / "wal");
-  const auto parts = ListNumbered(files, directory, ".wal");
-  if (!parts.ok() && parts.error().code() != Code::kNotFound) return parts.error();
-  if (!parts.ok()) return ReadParts(files, {});
-  WARDEN_ASSIGN_OR_RETURN(LogState log, ReadParts(files, *parts));
+  const auto segments = ListNumbered(files, directory, ".wal");
+  if (!segments.ok() && segments.error().code() != Code::kNotFound) return segments.error();
+  if (!segments.ok()) return ReadWalSegments(files, {});
+  WARDEN_ASSIGN_OR_RETURN(LogState log, ReadWalSegments(files, *segments));
   WARDEN_ASSIGN_OR_RETURN(const std::uint64_t snapshot, FindSnapshot(files, member, log));
   const std::string applied = std::to_string(member.consistent_index);
-  if (parts->front().index > snapshot + 1 || (log.first_entry > snapshot + 1 && snapshot == 0)) {
+  if (segments->front().index > snapshot + 1 || (log.first_entry > snapshot + 1 && snapshot == 0)) {
     return Status(Code::kDataLoss, "no intact .snap file matches the start of its WAL");
   }
-  // A database that the leader has sent waits under this name until etcd uses it.
+  // A database received from the leader keeps this name until etcd switches to it.
   const Files::Path received =
       member.data_dir / "member" / "snap" / (FormatHex(BigEndian64(snapshot)) + ".snap.db");
   WARDEN_ASSIGN_OR_RETURN(const bool is_received, Exists(files, received));

@@ -1,4 +1,4 @@
-// Checks the log and the .snap files of a stopped member, as etcd does at its start.
+// Checks the WAL and the .snap files of a stopped member, as etcd does at startup.
 #pragma once
 
 #include <cstdint>
@@ -28,14 +28,14 @@ struct NumberedFile {
 Result<std::vector<NumberedFile>> ListNumbered(Files& files, const Files::Path& directory,
                                                std::string_view suffix);
 
-// Reads all files of the log. kDataLoss: it is missing or damaged.
+// Reads all WAL files. Fails with kDataLoss if the WAL is missing or damaged.
 Result<LogState> ReadLog(Files& files, const Files::Path& directory);
 
-// Whether the newest .snap file has keys of the API v2.
+// Whether the newest .snap file has v2 API keys.
 Result<bool> HasV2KeysInSnapFile(Files& files, const Files::Path& data_dir);
 
-// kDataLoss names the fault with which etcd would end. A record that a crash has left incomplete at
-// the end of the log is no fault, because etcd cuts it off. Other failures are those of reading.
+// Fails with kDataLoss, and the reason, if etcd would refuse to start. A torn record at the end of
+// the WAL is not an error, because etcd truncates it. Any other failure is a read error.
 Result<LogState> CheckLogAndSnapshots(Files& files, const StoppedMember& member);
 
 }  // namespace warden::datadir

@@ -1,4 +1,4 @@
-// Reads and writes the single records of a WAL file. wal.h describes the format.
+// Reads and writes the individual records of a WAL file. wal.h describes the format.
 #pragma once
 
 #include <cstdint>
