@@ -12,11 +12,11 @@ namespace {
 // The C library tries each of up to three name servers twice, for five seconds.
 constexpr Seconds kLookupWaitMax{30};
 constexpr Milliseconds kStopCheckInterval{20};
-// The least time between two lookups of a name that resolves, but does not accept connections.
+// The minimum time between two lookups of a name that resolves, but does not accept connections.
 constexpr Seconds kLookupPause{1};
 
-// A connection lives on when the certificates expire or are renewed. Only a new handshake shows
-// whether a client can still connect, and which certificate the server has now.
+// An open connection keeps working when the certificates expire or are renewed. Only a new
+// handshake shows whether a client can still connect, and which certificate the server has now.
 constexpr Seconds kTlsAgeMax{5 * 60};
 
 // Connections are all opened at startup. With equal lifetimes, one scrape would repeat a whole
@@ -97,7 +97,8 @@ grpc_connectivity_state Connection::state() const {
 
 void Connection::Remember(const EndpointView& view) {
   if (const auto identity = IdentityOf(view)) cluster_id = identity->cluster_id;
-  // A voter whose status hangs is still asked the rest, which shows whether it answers at all.
+  // If a voting member's Status call hangs, it still gets the other calls, which show whether it
+  // responds at all.
   const bool hangs = view.status.error && view.status.error->reason == Reason::kTimeout;
   if (!hangs || !view.has_answered) seen = SeenIn(view.status);
 }

@@ -1,4 +1,5 @@
-// One endpoint's channel, and the lookup of its host name that comes first.
+// The gRPC channel to one endpoint, and the DNS lookup that precedes it. A connection starts out
+// unresolved. Its first use starts the lookup, which either opens it or fails for good.
 #pragma once
 
 #include <atomic>
@@ -17,7 +18,8 @@
 namespace warden::etcd {
 
 // A name is looked up once, on first use. To follow it to another address, Connections replaces the
-// whole object. Thread-safe. Never destroyed by a gRPC thread, which gRPC does not survive.
+// whole object. Thread-safe. Must not be destroyed on a gRPC thread, because gRPC cannot handle
+// that.
 class Connection {
  public:
   // The dialer, the resolver and the clock outlive the object.
@@ -36,7 +38,7 @@ class Connection {
   RpcError LookupError() const WARDEN_EXCLUDES(mutex_);
   grpc_connectivity_state state() const;
 
-  // Keeps of its answers what the next fan-out wants to know.
+  // Saves the parts of the endpoint's responses that the next fan-out needs.
   void Remember(const EndpointView& view);
   // Whether the connection must be replaced by a new one before the next call.
   bool IsOutdated(SteadyTime now) const WARDEN_EXCLUDES(mutex_);
@@ -51,7 +53,7 @@ class Connection {
   std::unique_ptr<etcdserverpb::Auth::Stub> auth;
   CertificateCache certificate;
   std::atomic<Seen> seen = Seen::kNoVoter;
-  std::atomic<std::uint64_t> cluster_id = 0;  // as last answered; 0: never
+  std::atomic<std::uint64_t> cluster_id = 0;  // from the last response, or 0
 
  private:
   void CreateChannel() WARDEN_REQUIRES(mutex_);

@@ -14,9 +14,9 @@ namespace {
 
 // Raft terms and indexes only go backward in a restore, which can keep all IDs.
 bool PredatesRestore(const MaintenanceWindow& window, const ClusterView& view) {
-  const auto answers = StatusByMember(view, window.cluster_id);
-  return !answers.empty() && std::ranges::none_of(answers, [&](const auto& answer) {
-    const MemberStatus& status = *answer.second->status.value;
+  const auto responses = StatusByMember(view, window.cluster_id);
+  return !responses.empty() && std::ranges::none_of(responses, [&](const auto& response) {
+    const MemberStatus& status = *response.second->status.value;
     return status.cluster_id == window.cluster_id && status.raft_term >= window.raft_term &&
            status.raft_index >= window.raft_index;
   });

@@ -34,14 +34,15 @@ class GrpcMaintenanceStore final : public MaintenanceStore {
                              .instead_of = previous.lease};
     const auto length = std::chrono::ceil<Seconds>(window.until - window.started);
     WARDEN_RETURN_IF_ERROR(calls_.Grant(put.lease, length + kMaintenanceRetention, deadline));
-    const auto answer = calls_.TryPut(put, deadline);
+    const auto response = calls_.TryPut(put, deadline);
     // If a response was lost, the retry finds our own key.
-    if (answer.ok() && (answer->done || (answer->found && answer->found->lease == put.lease)))
+    if (response.ok() &&
+        (response->done || (response->found && response->found->lease == put.lease)))
       return StoredWindow{.window = window, .lease = put.lease};
 
     calls_.Revoke(put.lease, {.at = deadline.at + kWindowCallTimeout, .stop = {}})
         .IgnoreError("the lease expires");
-    if (!answer.ok()) return answer.error();
+    if (!response.ok()) return response.error();
     return Status(Code::kFailedPrecondition, "another command has just changed the window",
                   "try again, or add --wait", kWindowTaken);
   }

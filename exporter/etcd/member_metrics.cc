@@ -49,10 +49,11 @@ constexpr auto kFailureCodes =
     std::to_array<std::string_view>({"Unknown", "FailedPrecondition", "ResourceExhausted",
                                      "Internal", "Unavailable", "DataLoss", "DeadlineExceeded"});
 
-// A page must not fill the memory with peers or methods.
+// Limits the peers and methods, so that a response cannot exhaust memory.
 constexpr std::size_t kEntriesMax = 100;
 
-// One line of the page. etcd writes no timestamps, and no quotes within the labels used here.
+// One line of the exposition format. etcd writes no timestamps, and no quotes within the labels
+// used here.
 struct Sample {
   std::string_view name;
   std::string_view labels;
@@ -80,9 +81,9 @@ std::optional<Sample> ParseSample(std::string_view line) {
                 .value = *value};
 }
 
-class PageParser {
+class MemberMetricsParser {
  public:
-  explicit PageParser(const config::LimitsConfig& limits) : limits_(limits) {}
+  explicit MemberMetricsParser(const config::LimitsConfig& limits) : limits_(limits) {}
 
   void Add(const Sample& sample) {
     const std::string_view name = sample.name;
@@ -139,9 +140,9 @@ class PageParser {
     if (sample.name.ends_with("_count")) {
       durations.count = sample.value;
       durations.slow = sample.value - fast_;
-      durations.sluggish = sample.value - brisk_;
+      durations.sluggish = sample.value - not_sluggish_;
       durations.stalls = sample.value - unstalled_.value_or(sample.value);
-      bound_ = fast_ = brisk_ = 0;
+      bound_ = fast_ = not_sluggish_ = 0;
       unstalled_.reset();
     }
     if (sample.Label("le") == "2.048") unstalled_ = sample.value;
@@ -150,7 +151,7 @@ class PageParser {
     if (!bound || *bound <= bound_) return;
     fast_ += (sample.value - fast_) * std::min(1.0, (limit - bound_) / (*bound - bound_));
     bound_ = *bound;
-    if (bound_ < 0.1) brisk_ = sample.value;
+    if (bound_ < 0.1) not_sluggish_ = sample.value;
   }
 
   void AddCall(const Sample& sample) {
@@ -174,21 +175,22 @@ class PageParser {
   const config::LimitsConfig& limits_;
   MemberMetrics metrics_;
   PeerMetrics ignored_peer_;
-  // Of the current histogram: the last bound, and the samples up to this bound or the limit.
+  // While a histogram is parsed: the last bucket bound, and the number of observations up to that
+  // bound or the limit, whichever is lower.
   double bound_ = 0;
   double fast_ = 0;
-  double brisk_ = 0;  // the samples that are not sluggish
+  double not_sluggish_ = 0;  // the observations that took at most 64 ms
   std::optional<double> unstalled_;
 };
 
 }  // namespace
 
-Result<MemberMetrics> ParseMemberMetrics(std::string_view page,
+Result<MemberMetrics> ParseMemberMetrics(std::string_view text,
                                          const config::LimitsConfig& limits) {
-  PageParser parser(limits);
-  while (!page.empty()) {
-    const std::string_view line = page.substr(0, page.find('\n'));
-    page.remove_prefix(std::min(page.size(), line.size() + 1));
+  MemberMetricsParser parser(limits);
+  while (!text.empty()) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(text.size(), line.size() + 1));
     if (const std::optional<Sample> sample = ParseSample(line)) parser.Add(*sample);
   }
   return std::move(parser).Finish();

@@ -1,4 +1,4 @@
-// The figures of a member's own /metrics page that the diagnosis uses. The names of the metrics are
+// The values from a member's own /metrics endpoint that the diagnosis uses. The metric names are
 // the same from etcd 3.4 to 3.7.
 #pragma once
 
@@ -15,7 +15,7 @@
 
 namespace warden::etcd {
 
-// The value of a figure that the page does not have. Every comparison with it is false.
+// The value of a metric that the member does not export. Every comparison with it is false.
 inline constexpr double kAbsent = std::numeric_limits<double>::quiet_NaN();
 
 // A histogram of durations, since the start of etcd or between two readings.
@@ -39,13 +39,13 @@ struct PeerMetrics {
   bool is_active = false;
   double send_failures = 0;
   double sent_bytes = 0;      // includes the heartbeats of the connections themselves
-  double received_bytes = 0;  // only messages of raft
+  double received_bytes = 0;  // raft messages only
   Durations round_trips;
 
   void ListFields(RecordFields& fields);
 };
 
-// The calls of one gRPC method that has a single answer.
+// The calls of one unary gRPC method.
 struct CallMetrics {
   double all = 0;
   double failed = 0;
@@ -71,7 +71,7 @@ struct MemberMetrics {
   double revision = kAbsent;
   double compact_revision = kAbsent;
   double watchers = kAbsent;
-  double slow_watchers = kAbsent;  // they have not got the newest events yet
+  double slow_watchers = kAbsent;  // watchers that have not caught up yet
   double leases_granted = kAbsent;
   double leases_revoked = kAbsent;
   double defragmenting = kAbsent;
@@ -85,7 +85,7 @@ struct MemberMetrics {
   Durations commits;                           // of the database
   std::map<std::uint64_t, PeerMetrics> peers;  // has only the peers that were ever reached
   std::map<std::string, CallMetrics> calls;    // has only the methods that were ever called
-  std::string missing;  // the name of a metric that every etcd has, but this page lacks
+  std::string missing;  // the name of a metric that every etcd has, but this member lacks
 
   PeerMetrics Peer(std::uint64_t id) const {
     return peers.contains(id) ? peers.at(id) : PeerMetrics();
@@ -100,15 +100,15 @@ struct MemberMetrics {
   void ListFields(RecordFields& fields);
 };
 
-// Fails if the text is not the page of an etcd. Lines that cannot be read are skipped.
-Result<MemberMetrics> ParseMemberMetrics(std::string_view page,
+// Fails if the text is not etcd's metrics. Malformed lines are skipped.
+Result<MemberMetrics> ParseMemberMetrics(std::string_view text,
                                          const config::LimitsConfig& limits = {});
 
-// One attempt to read the page of the member behind an endpoint.
+// One attempt to scrape the member at an endpoint.
 struct MetricsReading {
   SteadyTime finished{};
   WallTime time{};
-  std::string url;  // of the page
+  std::string url;  // the URL that was scraped
   Result<MemberMetrics> metrics = Status(Code::kUnknown, "not read");
   bool is_at_client_port = false;
   bool was_connected = false;

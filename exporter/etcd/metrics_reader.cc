@@ -14,7 +14,7 @@ constexpr std::uint16_t kUsualClientPort = 2379;
 constexpr std::uint16_t kUsualMetricsPort = 2381;  // kubeadm, K3s and RKE2
 constexpr std::uint16_t kOpenShiftHttpPort = 2381;
 constexpr std::uint16_t kTalosHttpPort = 2383;
-constexpr Seconds kQuotaPatience{1};
+constexpr Seconds kQuotaTimeout{1};
 
 std::vector<config::Endpoint> AtPort(const std::string& scheme, const std::string& host,
                                      std::uint16_t port) {
@@ -43,13 +43,15 @@ MetricsPage FetchFrom(http_client::Client& client, const config::Endpoint& serve
 
 std::vector<config::Endpoint> FindMetricsServers(const ClusterOptions& options,
                                                  const config::Endpoint& endpoint) {
-  const config::MemberMetricsConfig& pages = options.member_metrics;
-  if (!pages.enabled) return {};
+  const config::MemberMetricsConfig& settings = options.member_metrics;
+  if (!settings.enabled) return {};
   const auto place = std::ranges::find(options.endpoints, endpoint) - options.endpoints.begin();
   const auto index = static_cast<std::size_t>(place);
-  if (index < std::min(pages.urls.size(), options.endpoints.size())) return {pages.urls[index]};
+  if (index < std::min(settings.urls.size(), options.endpoints.size()))
+    return {settings.urls[index]};
   const std::optional<config::HostAndPort> address = config::AddressOf(endpoint);
-  if (pages.port) return AtPort(pages.scheme, address ? address->host : "localhost", *pages.port);
+  if (settings.port)
+    return AtPort(settings.scheme, address ? address->host : "localhost", *settings.port);
   std::vector<config::Endpoint> servers = {endpoint};
   if (!address || address->port != kUsualClientPort) return servers;
   const auto add = [&](const char* scheme, const std::string& host, std::uint16_t port) {
@@ -78,7 +80,7 @@ MetricsPage FetchMetrics(http_client::Client& client, const ClusterOptions& opti
     const Code code = fetched.reading.metrics.status().code();
     const bool is_down = fetched.reading.is_at_client_port && !fetched.reading.was_connected;
     const bool is_last = code == Code::kOk || code == Code::kDeadlineExceeded || is_down;
-    // If all attempts fail, the first failure is the most telling.
+    // If all attempts fail, the first failure is the most informative.
     if (page.reading.url.empty() || code == Code::kOk) page = std::move(fetched);
     if (is_last) break;
   }
@@ -90,7 +92,7 @@ MetricsPage FetchMetrics(http_client::Client& client, const ClusterOptions& opti
 
 void AddQuotas(Cluster& cluster, const Clock& clock, const std::stop_token& stop,
                ClusterView& view) {
-  const Deadline deadline{.at = clock.Steady() + kQuotaPatience, .stop = stop};
+  const Deadline deadline{.at = clock.Steady() + kQuotaTimeout, .stop = stop};
   std::vector<std::jthread> readers;
   for (EndpointView& endpoint : view.endpoints) {
     if (!endpoint.status.ok() || endpoint.status.value->quota_bytes) continue;

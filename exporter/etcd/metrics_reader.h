@@ -1,4 +1,4 @@
-// Finds and fetches the /metrics page of a member.
+// Finds and scrapes a member's /metrics endpoint.
 #pragma once
 
 #include <string>
@@ -10,18 +10,18 @@
 
 namespace warden::etcd {
 
-// The servers that may have the page of the member behind `endpoint`, in the order of the attempts.
-// Without settings, these are the endpoint and, for etcd's usual port, the usual port for metrics.
+// Returns the servers that may have the metrics of the member at `endpoint`, in the order to try
+// them. By default, these are the endpoint and, if it uses port 2379, the usual metrics ports.
 std::vector<config::Endpoint> FindMetricsServers(const ClusterOptions& options,
                                                  const config::Endpoint& endpoint);
 
-// The next server is asked only if a server answers with something else than the page.
+// Tries each server in turn. Stops at a success, a timeout, or a client port that is down.
 MetricsPage FetchMetrics(http_client::Client& client, const ClusterOptions& options,
                          const config::Endpoint& endpoint, const Clock& clock,
                          const Deadline& deadline);
 
-// Adds the quota to the members whose status does not have it, which is the case before etcd
-// 3.6.6. Blocks for a second at most; the quota of a member without a page stays unknown.
+// Adds the quota to the members whose status does not have it, which is the case before etcd 3.6.6.
+// Blocks for a second at most; a member whose metrics cannot be read keeps an unknown quota.
 void AddQuotas(Cluster& cluster, const Clock& clock, const std::stop_token& stop,
                ClusterView& view);
 

@@ -1,4 +1,4 @@
-// The quota of a member: the size of its database at which etcd raises the alarm NOSPACE.
+// The quota of a member: the size of its database at which etcd raises the NOSPACE alarm.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ struct Quota {
   bool is_known() const { return bytes.has_value() || is_disabled; }
 };
 
-// `reported` is the value in the member's status or on its metrics page. `configured` is
+// `reported` is the value in the member's status or in its metrics. `configured` is
 // `quota_backend_bytes` of the cluster, and counts only if the member reports nothing.
 Quota ResolveQuota(std::optional<std::int64_t> reported, std::optional<std::uint64_t> configured);
 

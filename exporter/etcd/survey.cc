@@ -11,21 +11,21 @@
 namespace warden::etcd {
 namespace {
 
-// Returns the client URLs that were not asked yet, of the members that have not answered.
-std::vector<config::Endpoint> Unasked(const MemberList& members,
-                                      const std::vector<EndpointView>& answers) {
-  std::set<std::uint64_t> answered;
-  std::set<std::string> asked;
-  for (const EndpointView& answer : answers) {
-    asked.insert(answer.endpoint.url);
-    if (answer.status.ok()) answered.insert(answer.status.value->member_id);
+// Returns the untried client URLs of the members that have not responded.
+std::vector<config::Endpoint> FindUntriedEndpoints(const MemberList& members,
+                                                   const std::vector<EndpointView>& responses) {
+  std::set<std::uint64_t> responded;
+  std::set<std::string> tried;
+  for (const EndpointView& response : responses) {
+    tried.insert(response.endpoint.url);
+    if (response.status.ok()) responded.insert(response.status.value->member_id);
   }
   std::vector<config::Endpoint> endpoints;
   for (const Member& member : members) {
-    if (answered.contains(member.id)) continue;
+    if (responded.contains(member.id)) continue;
     for (const std::string& url : member.client_urls) {
       const auto endpoint = config::ParseEndpoint(url);
-      if (endpoint.ok() && asked.insert(url).second) endpoints.push_back(*endpoint);
+      if (endpoint.ok() && tried.insert(url).second) endpoints.push_back(*endpoint);
     }
   }
   return endpoints;
@@ -50,7 +50,7 @@ Status ExplainMissingList(const ClusterView& view) {
 
 ClusterView SurveyMembers(const ClusterOptions& options, const Clock& clock,
                           const Deadline& deadline, const OnRound& on_round) {
-  // One endpoint that hangs must leave time to ask the members that only the list names.
+  // A hanging endpoint must leave time for the members that are known only from the member list.
   const SteadyTime now = clock.Steady();
   const Deadline first_half{.at = now + (deadline.at - now) / 2, .stop = deadline.stop};
   on_round(options.endpoints);
@@ -61,13 +61,13 @@ ClusterView SurveyMembers(const ClusterOptions& options, const Clock& clock,
   RetryRefusedWindowRead(*cluster, soon, view).IgnoreError("no absence is excused then");
 
   ClusterOptions rest = options;
-  rest.endpoints = Unasked(AgreedMembers(view).value_or(MemberList()), view.endpoints);
+  rest.endpoints = FindUntriedEndpoints(AgreedMembers(view).value_or(MemberList()), view.endpoints);
   if (rest.endpoints.empty()) return view;
   on_round(rest.endpoints);
   const auto others = MakeCluster(rest, clock);
   const auto second = others->Observe(deadline);
-  for (const EndpointView& answer : second->Wait().endpoints) {
-    view.endpoints.emplace_back(answer).discovered = true;
+  for (const EndpointView& response : second->Wait().endpoints) {
+    view.endpoints.emplace_back(response).discovered = true;
   }
   if (!view.maintenance) AttachWindow(second->Wait().maintenance, view);
   return view;

@@ -1,4 +1,4 @@
-// Asks a cluster once for its members, without the memory of a daemon.
+// Queries all members of a cluster once, for commands that lack the daemon's cached member list.
 #pragma once
 
 #include <functional>
@@ -8,9 +8,9 @@
 
 namespace warden::etcd {
 
-// Asks the given endpoints, and then the client URLs of every listed member that did not answer
-// there. Both rounds together end at the deadline. Unlike ObserveAll, this function logs in at
-// every listed member, also without TLS. `on_round` gets the endpoints of a round before it begins.
+// Queries the given endpoints, and then the client URLs of every listed member that did not
+// respond. Both rounds share the deadline. Unlike ObserveAll, this authenticates to every listed
+// member, even without TLS. `on_round` receives the endpoints of each round before it starts.
 using OnRound = std::function<void(const std::vector<config::Endpoint>&)>;
 ClusterView SurveyMembers(const ClusterOptions& options, const Clock& clock,
                           const Deadline& deadline, const OnRound& on_round);

@@ -1,4 +1,4 @@
-// Keys of the API v2, which etcd 3.4 and 3.5 can serve. They are in no snapshot and in no watch.
+// Detects v2 API keys, which etcd 3.4 and 3.5 can serve. Snapshots and watches do not include them.
 #pragma once
 
 #include <string>
@@ -14,8 +14,8 @@ inline constexpr std::string_view kV2Loss =
 inline constexpr std::string_view kV2Advice =
     "switch their clients to the v3 API; for Patroni, use `etcd3:` instead of `etcd:`";
 
-// Whether the member shows such keys, or serves the API v2 and wants a password for it. Fails if
-// the member does not answer.
+// Whether the member has v2 keys, or serves the v2 API but requires authentication. Fails if the
+// member does not respond.
 Result<bool> HasV2Keys(Cluster& cluster, const config::Endpoint& endpoint,
                        const std::string& version, const Deadline& deadline);
 

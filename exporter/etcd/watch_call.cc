@@ -11,7 +11,7 @@
 namespace warden::etcd {
 namespace {
 
-// After a day, the watch begins anew.
+// The deadline of the RPC. After it, the watch must be restarted.
 constexpr std::chrono::hours kWatchTime{24};
 constexpr std::size_t kReadAheadBytes = std::size_t{1} << 20;
 // etcd sends one message per revision. Waiting for each costs a thread switch and an HTTP/2 window
@@ -21,7 +21,7 @@ constexpr Milliseconds kCoalesceTime{5};
 }  // namespace
 
 // The threads of gRPC's callback interface sleep for 100 ms after each idle second, which would
-// falsify the times of the changes. So the watches have their own queue.
+// skew the timestamps of the events. So the watches have their own queue.
 class WatchQueue {
  public:
   WatchQueue() = default;
@@ -53,13 +53,13 @@ class WatchQueue {
 };
 
 WatchCall::WatchCall(const Connection& member, const std::string& token, const Clock& clock,
-                     etcdserverpb::WatchRequest request, std::function<void()> on_news)
+                     etcdserverpb::WatchRequest request, std::function<void()> on_ready)
     : clock_(clock),
       queue_(GetShared<WatchQueue>()),
       request_(std::move(request)),
-      on_news_(std::move(on_news)) {
+      on_ready_(std::move(on_ready)) {
   Prepare(context_, kWatchTime, token);
-  // A member without a leader ends the watch. Otherwise it would send nothing.
+  // Makes a member without a leader end the watch. Otherwise it would just stay silent.
   context_.AddMetadata("hasleader", "true");
   const MutexLock lock(mutex_);
   stream_ =
@@ -84,7 +84,7 @@ void WatchCall::Continue(bool has_succeeded) {
   const MutexLock lock(mutex_);
   if (step_ == Step::kFinish) {
     step_ = Step::kEnded;
-    if (!is_cancelled_) on_news_();
+    if (!is_cancelled_) on_ready_();
     return ended_.NotifyAll();
   }
   if (!has_succeeded) {
@@ -97,11 +97,11 @@ void WatchCall::Continue(bool has_succeeded) {
   }
   if (step_ == Step::kRead && !is_cancelled_) {
     for (const std::string& event : incoming_.events()) bytes_ += event.size();
-    // A response that is used again would keep its largest size.
+    // A reused message would keep its largest allocation.
     responses_.push_back({.message = {}, .arrived = clock_.Steady()});
     responses_.back().message.Swap(&incoming_);
     // The next Take returns all responses, so only the first one needs a wakeup.
-    if (responses_.size() == 1) on_news_();
+    if (responses_.size() == 1) on_ready_();
   }
   step_ = Step::kPaused;
   if (bytes_ < kReadAheadBytes || is_cancelled_) Read();

@@ -1,4 +1,4 @@
-// The call of a watch. One thread receives the messages of all watches of the process.
+// One streaming Watch RPC. A single thread receives the messages of all watches in the process.
 #pragma once
 
 #include <grpcpp/client_context.h>
@@ -29,10 +29,10 @@ class WatchCall {
     std::optional<grpc::Status> end;  // follows the responses
   };
 
-  // `on_news` is called when Take has something to return. It must not block, or call this object.
+  // `on_ready` is called when Take has something to return. It must not block, or call this object.
   WatchCall(const Connection& member, const std::string& token, const Clock& clock,
-            etcdserverpb::WatchRequest request, std::function<void()> on_news);
-  // Cancels the call, and waits for its end.
+            etcdserverpb::WatchRequest request, std::function<void()> on_ready);
+  // Cancels the call, and waits for it to finish.
   ~WatchCall();
   WatchCall(const WatchCall&) = delete;
   WatchCall& operator=(const WatchCall&) = delete;
@@ -41,7 +41,8 @@ class WatchCall {
 
  private:
   friend class WatchQueue;
-  // The operation in flight; there is one at most.
+  // The one operation in flight. A call goes from kStart through kWrite to kRead. It is kPaused
+  // while the read-ahead buffer is full. Any failure leads to kFinish, and then to kEnded.
   enum class Step { kStart, kWrite, kRead, kPaused, kFinish, kEnded };
 
   void Continue(bool has_succeeded) WARDEN_EXCLUDES(mutex_);
@@ -50,7 +51,7 @@ class WatchCall {
   const Clock& clock_;
   const std::shared_ptr<WatchQueue> queue_;
   const etcdserverpb::WatchRequest request_;
-  const std::function<void()> on_news_;
+  const std::function<void()> on_ready_;
   grpc::ClientContext context_;
   std::unique_ptr<
       grpc::ClientAsyncReaderWriter<etcdserverpb::WatchRequest, etcdserverpb::WatchResponse>>

@@ -17,21 +17,21 @@ MaintenanceWindow WindowOfSecondMember() {
           .raft_index = 5000};
 }
 
-bool ExcusesItsMember(const MaintenanceWindow& window, Seconds later = {}) {
+bool CoversItsMember(const MaintenanceWindow& window, Seconds later = {}) {
   ClusterView view = testing::MakeView();
   view.started += later;
   AttachWindow(DecodeWindow(EncodeWindow(window)), view);
   return view.maintenance && view.maintenance->Covers(window.member_id, view.started);
 }
 
-TEST(MaintenanceWindows, HoldOnlyForTheirTime) {
+TEST(MaintenanceWindows, ApplyOnlyWhileOpen) {
   MaintenanceWindow window = WindowOfSecondMember();
-  EXPECT_TRUE(ExcusesItsMember(window, Seconds(-60)));
-  EXPECT_TRUE(ExcusesItsMember(window, Seconds(1799)));
-  EXPECT_FALSE(ExcusesItsMember(window, Seconds(1800)));
-  EXPECT_FALSE(ExcusesItsMember(window, Seconds(-3600)));
+  EXPECT_TRUE(CoversItsMember(window, Seconds(-60)));
+  EXPECT_TRUE(CoversItsMember(window, Seconds(1799)));
+  EXPECT_FALSE(CoversItsMember(window, Seconds(1800)));
+  EXPECT_FALSE(CoversItsMember(window, Seconds(-3600)));
   window.until += kMaintenanceMax;
-  EXPECT_FALSE(ExcusesItsMember(window));
+  EXPECT_FALSE(CoversItsMember(window));
 }
 
 TEST(MaintenanceWindows, DoNotSurviveARestoreOrARemoval) {
@@ -39,7 +39,7 @@ TEST(MaintenanceWindows, DoNotSurviveARestoreOrARemoval) {
                            &MaintenanceWindow::raft_term, &MaintenanceWindow::raft_index}) {
     MaintenanceWindow window = WindowOfSecondMember();
     ++(window.*field);
-    EXPECT_FALSE(ExcusesItsMember(window));
+    EXPECT_FALSE(CoversItsMember(window));
   }
 }
 
@@ -50,7 +50,7 @@ TEST(MaintenanceWindows, AreNotReadFromDamagedValues) {
   for (const char* other : {"{}", "[]", "7"}) EXPECT_FALSE(DecodeWindow(other)) << other;
 }
 
-TEST(MaintenanceWindows, HaveOneWinnerAndOutliveAStaleRemoval) {
+TEST(MaintenanceWindows, RejectConflictingWritesAndIgnoreStaleRemovals) {
   testing::FakeEtcd member;
   const auto store = MakeMaintenanceStore(OptionsFor({member.endpoint()}), TestClock());
   const MaintenanceWindow window = WindowOfSecondMember();

@@ -20,7 +20,7 @@ MemberMetrics ParseLines(const std::string& lines) {
   return parsed.ok() ? *parsed : MemberMetrics();
 }
 
-TEST(MemberMetrics, HaveFiguresPeersAndCalls) {
+TEST(MemberMetrics, IncludeScalarsPeersAndCalls) {
   const MemberMetrics page = ParseLines(R"(# HELP etcd_server_has_leader Whether a leader exists.
 etcd_server_quota_backend_bytes 2.147483648e+09
 etcd_network_active_peers{Local="8e9e05c52164694d",Remote="a1"} 1
@@ -94,7 +94,7 @@ TEST(MetricsServers, AreTheEndpointOrWhatIsConfigured) {
   EXPECT_EQ(urls(usual), "");
 }
 
-TEST(MetricsServers, GiveLaterViewsTheQuota) {
+TEST(MetricsServers, SupplyTheQuotaToLaterObservations) {
   const std::string body = "etcd_server_id{server_id=\"1\"} 1\netcd_server_quota_backend_bytes 7\n";
   const testing::TcpPort page("HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(body.size()) +
                               "\r\n\r\n" + body);

@@ -1,4 +1,4 @@
-// The read through each member that proves that the member works.
+// Tests the linearizable read that verifies that each member can serve requests.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -17,10 +17,10 @@ using testing::MakeStatusResponse;
 using testing::Rpc;
 using testing::TcpPort;
 
-// Three voters of one version, led by member 1.
-class ReadProofs : public ::testing::Test {
+// Three voting members of one version, led by member 1.
+class LinearizableReads : public ::testing::Test {
  protected:
-  ReadProofs() { SetVersion("3.5.16", 1); }
+  LinearizableReads() { SetVersion("3.5.16", 1); }
 
   void SetVersion(const std::string& version, std::uint64_t leader) {
     for (std::size_t i = 0; i < 3; ++i) {
@@ -29,17 +29,19 @@ class ReadProofs : public ::testing::Test {
     }
   }
 
-  ClusterView See() const {
+  ClusterView ObserveCluster() const {
     return ObserveOnce(
         OptionsFor({members_[0].endpoint(), members_[1].endpoint(), members_[2].endpoint()}),
         Within(kPlenty));
   }
-  int CountWorking() const { return diagnosis::Diagnose({.view = See()}).voters_working; }
+  int CountWorking() const {
+    return diagnosis::Diagnose({.view = ObserveCluster()}).voters_working;
+  }
 
   std::array<FakeEtcd, 3> members_;
 };
 
-TEST_F(ReadProofs, GoThroughEveryMemberOfEveryVersion) {
+TEST_F(LinearizableReads, GoThroughEveryMemberOfEveryVersion) {
   int rounds = 0;
   for (const char* version : {"3.4.23", "3.5.16", "3.7.0"}) {
     SetVersion(version, 1);
@@ -52,9 +54,9 @@ TEST_F(ReadProofs, GoThroughEveryMemberOfEveryVersion) {
   }
 }
 
-TEST_F(ReadProofs, ThroughAProxyShowNoMembers) {
+TEST_F(LinearizableReads, ReportNoMembersThroughAProxy) {
   for (FakeEtcd& member : members_) member.SetMembers(testing::MakeMemberListResponse({0}));
-  const ClusterView view = See();
+  const ClusterView view = ObserveCluster();
   const RpcError error = view.endpoints.at(0).member_list.value().error.value();
   EXPECT_EQ(error.code, Code::kFailedPrecondition);
   const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = view});
@@ -62,17 +64,17 @@ TEST_F(ReadProofs, ThroughAProxyShowNoMembers) {
   EXPECT_TRUE(testing::HasParts(verdict.findings.at(0).found, {error.message}));
 }
 
-TEST_F(ReadProofs, NeedNoLogin) {
+TEST_F(LinearizableReads, NeedNoLogin) {
   members_[0].Fail(Rpc::kRange, kNoRight);
   members_[1].Fail(Rpc::kRange, kNoToken);
   EXPECT_EQ(CountWorking(), 3);
   for (const FakeEtcd& member : members_) EXPECT_EQ(member.Count(Rpc::kAuthenticate), 0);
 }
 
-TEST_F(ReadProofs, ThatHangEndBeforeTheDeadline) {
+TEST_F(LinearizableReads, TimeOutBeforeTheDeadline) {
   members_[0].Hang(Rpc::kRange);
   members_[1].Fail(Rpc::kRange, kTimedOut);
-  const ClusterView view = See();
+  const ClusterView view = ObserveCluster();
   EXPECT_LT(view.duration, kPlenty);
   const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = view});
   EXPECT_EQ(verdict.Find(1)->state, diagnosis::MemberState::kFails);
@@ -80,16 +82,16 @@ TEST_F(ReadProofs, ThatHangEndBeforeTheDeadline) {
   EXPECT_EQ(verdict.has_quorum, true);
 }
 
-TEST_F(ReadProofs, AreRepeatedDuringAnElection) {
+TEST_F(LinearizableReads, AreRetriedDuringAnElection) {
   members_[0].Fail(Rpc::kRange, kLeaderChanged, 1);
   members_[1].Fail(Rpc::kRange, {grpc::StatusCode::UNAVAILABLE, "etcdserver: no leader"}, 2);
   EXPECT_EQ(CountWorking(), 3);
   EXPECT_EQ(members_[1].Count(Rpc::kRange), 3);
 }
 
-// Member 1 is the old leader, and its disk hangs. Member 2 has begun the election, and is asked in
-// vain until its repeats are used up. The read through member 3 waits for the new leader.
-TEST_F(ReadProofs, ThatWaitForAnElectionRenewTheAnswersFromBeforeIt) {
+// Member 1 is the old leader, and its disk hangs. Member 2 has begun the election, and its reads
+// fail until the retries run out. The read through member 3 waits for the new leader.
+TEST_F(LinearizableReads, RefreshStatusesFromBeforeAnElection) {
   constexpr int kTries = 7;
   members_[0].Fail(Rpc::kRange, kTimedOut);
   members_[1].SetStatus(MakeStatusResponse(2, 0, "3.5.16"));
@@ -109,12 +111,12 @@ TEST_F(ReadProofs, ThatWaitForAnElectionRenewTheAnswersFromBeforeIt) {
   EXPECT_EQ(diagnosis::Diagnose({.view = view}).voters_working, 2);
 }
 
-// etcd names a new leader at once, but the new term only after it has applied an entry of it.
-TEST_F(ReadProofs, FromANewTermRenewTheAnswersOfTheOldOne) {
+// etcd reports a new leader immediately, but the new term only after applying an entry from it.
+TEST_F(LinearizableReads, RefreshStatusesFromAnOlderTerm) {
   const auto set_status = [this](std::size_t index, std::uint64_t leader, std::uint64_t term) {
     auto status = MakeStatusResponse(index + 1, leader, "3.5.16");
     status.set_raftterm(term);
-    status.mutable_header()->set_raft_term(8);  // the read answers with this header
+    status.mutable_header()->set_raft_term(8);  // the read responds with this header
     members_.at(index).SetStatus(status);
   };
   for (std::size_t i = 0; i < 3; ++i) {
@@ -136,18 +138,18 @@ TEST_F(ReadProofs, FromANewTermRenewTheAnswersOfTheOldOne) {
   EXPECT_EQ(verdict.leader_id, 2U);
 }
 
-TEST_F(ReadProofs, ProveNoQuorumIfNoMemberFindsALeader) {
+TEST_F(LinearizableReads, ReportNoQuorumIfNoMemberHasALeader) {
   SetVersion("3.4.23", 0);
-  EXPECT_EQ(HasQuorum(See()), false);
+  EXPECT_EQ(HasQuorum(ObserveCluster()), false);
 }
 
-TEST_F(ReadProofs, LeaveTheQuorumUnknownIfNoMemberAnswers) {
+TEST_F(LinearizableReads, LeaveTheQuorumUnknownIfNoMemberResponds) {
   const TcpPort refuses(TcpPort::Kind::kRefuses);
   EXPECT_EQ(HasQuorum(ObserveOnce(OptionsFor({refuses.endpoint()}), Within(kPlenty))),
             std::nullopt);
 }
 
-TEST_F(ReadProofs, LeaveTheQuorumUnknownIfTheyAreCancelled) {
+TEST_F(LinearizableReads, LeaveTheQuorumUnknownIfTheyAreCancelled) {
   members_[0].Hang(Rpc::kRange);
   const std::stop_source stop;
   const auto cluster = MakeCluster(OptionsFor({members_[0].endpoint()}), TestClock());

@@ -32,7 +32,7 @@ class SurveyTest : public ::testing::Test {
   const grpc::Status failure_{grpc::StatusCode::INTERNAL, "the disk is broken"};
 };
 
-TEST_F(SurveyTest, AsksAMemberThatOnlyTheListNames) {
+TEST_F(SurveyTest, QueriesMembersDiscoveredFromTheMemberList) {
   std::vector<std::vector<config::Endpoint>> rounds;
   const auto survey = [&] {
     const ClusterView view = SurveyMembers(options_, TestClock(), Within(kPlenty),
