@@ -18,21 +18,21 @@ namespace {
 namespace beast = boost::beast;
 using Message = beast::http::response<beast::http::string_body>;
 
-// etcd's page has 150 kB, and 1.5 MB with --metrics=extensive.
+// etcd's metrics are about 150 kB, or 1.5 MB with --metrics=extensive.
 constexpr std::size_t kBodyBytesMax = std::size_t{8} << 20;
 constexpr std::size_t kUnparsedBytesMax = std::size_t{64} << 10;
 // After this time, the certificate files are read again.
 constexpr Seconds kContextAgeMax{60};
-// A connection is made again after this time, so that changed certificates take effect.
+// A connection is reopened after this time, so that changed certificates take effect.
 constexpr Seconds kConnectionAgeMax{600};
-// All clients of the process keep at most so many connections, because each takes a descriptor.
-constexpr int kKeptConnectionsMax = 100;
-// The time for trying a new connection after a kept connection has stayed silent.
-constexpr Milliseconds kConnectPatience{500};
+// The process-wide limit on idle connections, because each one uses a file descriptor.
+constexpr int kIdleConnectionsMax = 100;
+// The time reserved for a new connection, in case a reused one times out.
+constexpr Milliseconds kReconnectTimeout{500};
 
-Permits::Permit TakePermitToKeep() {
+Permits::Permit TakeKeepAlivePermit() {
   static Permits permits;
-  return permits.TryTake(kKeptConnectionsMax);
+  return permits.TryTake(kIdleConnectionsMax);
 }
 
 Result<Message> ReadMessage(Stream& stream) {
@@ -87,11 +87,11 @@ struct Client::State {
   Result<TlsContext> GetContext() WARDEN_EXCLUDES(mutex) {
     {
       const MutexLock lock(mutex);
-      if (context != nullptr && clock.Steady() - made < kContextAgeMax) return context;
+      if (context != nullptr && clock.Steady() - context_created < kContextAgeMax) return context;
     }
     WARDEN_ASSIGN_OR_RETURN(TlsContext fresh, MakeTlsContext(tls));
     const MutexLock lock(mutex);
-    made = clock.Steady();
+    context_created = clock.Steady();
     return context = std::move(fresh);
   }
 
@@ -100,20 +100,21 @@ struct Client::State {
     return stream.Handshake(current, tls.server_name.empty() ? HostOf(server) : tls.server_name);
   }
 
-  std::optional<OpenConnection> TakeKept(const config::Endpoint& server) WARDEN_EXCLUDES(mutex) {
+  std::optional<OpenConnection> TakeIdleConnection(const config::Endpoint& server)
+      WARDEN_EXCLUDES(mutex) {
     const MutexLock lock(mutex);
-    std::erase_if(kept, [now = clock.Steady()](const auto& each) {
+    std::erase_if(idle, [now = clock.Steady()](const auto& each) {
       return now - each.second.opened > kConnectionAgeMax;
     });
-    auto node = kept.extract(server.url);
+    auto node = idle.extract(server.url);
     return node.empty() ? std::nullopt : std::optional(std::move(node.mapped()));
   }
 
-  // Fails only if no whole answer has come.
-  Result<Response> Ask(OpenConnection connection, const config::Endpoint& server,
-                       const std::string& target) WARDEN_EXCLUDES(mutex) {
+  // Fails only if no complete response arrives.
+  Result<Response> SendRequest(OpenConnection connection, const config::Endpoint& server,
+                               const std::string& target) WARDEN_EXCLUDES(mutex) {
     const auto address = config::AddressOf(server);
-    const WallTime asked = clock.Now();
+    const WallTime sent_at = clock.Now();
     WARDEN_RETURN_IF_ERROR(connection.stream->Write(
         "GET " + target + " HTTP/1.1\r\nHost: " + (address ? Format(*address) : HostOf(server)) +
         "\r\nUser-Agent: etcd-warden\r\n" + (connection.permit ? "" : "Connection: close\r\n") +
@@ -122,11 +123,11 @@ struct Client::State {
     Response response{.was_connected = true};
     const auto header = message[beast::http::field::date];
     if (const auto date = ParseDate({header.data(), header.size()}); date.ok()) {
-      response.clock_offset = CertainOffset(*date, asked, clock.Now());
+      response.clock_offset = CertainOffset(*date, sent_at, clock.Now());
     }
     if (connection.permit && message.keep_alive() && message.result_int() == 200) {
       const MutexLock lock(mutex);
-      kept.try_emplace(server.url, std::move(connection));
+      idle.try_emplace(server.url, std::move(connection));
     }
     response.body = TakeBody(std::move(message));
     return response;
@@ -137,8 +138,8 @@ struct Client::State {
   SystemResolver resolver;
   Mutex mutex;
   TlsContext context WARDEN_GUARDED_BY(mutex);
-  SteadyTime made WARDEN_GUARDED_BY(mutex);
-  std::map<std::string, OpenConnection> kept WARDEN_GUARDED_BY(mutex);  // by URL
+  SteadyTime context_created WARDEN_GUARDED_BY(mutex);
+  std::map<std::string, OpenConnection> idle WARDEN_GUARDED_BY(mutex);  // by URL
 };
 
 Client::Client(config::TlsConfig tls, const Clock& clock)
@@ -148,13 +149,13 @@ Client::~Client() = default;
 
 Response Client::Get(const config::Endpoint& server, const std::string& target,
                      const Deadline& deadline) {
-  if (std::optional<OpenConnection> kept = state_->TakeKept(server)) {
+  if (std::optional<OpenConnection> idle = state_->TakeIdleConnection(server)) {
     const auto reserve =
-        std::min<Nanoseconds>(kConnectPatience, (deadline.at - state_->clock.Steady()) / 4);
-    kept->stream->set_deadline({.at = deadline.at - reserve, .stop = deadline.stop});
-    Result<Response> response = state_->Ask(*std::move(kept), server, target);
+        std::min<Nanoseconds>(kReconnectTimeout, (deadline.at - state_->clock.Steady()) / 4);
+    idle->stream->set_deadline({.at = deadline.at - reserve, .stop = deadline.stop});
+    Result<Response> response = state_->SendRequest(*std::move(idle), server, target);
     if (response.ok()) return *std::move(response);
-    // On an open connection, a machine that is gone is as silent as a server that hangs.
+    // On an open connection, a dead host looks like a hung server. A new one tells them apart.
     if (response.error().code() == Code::kDeadlineExceeded) {
       const Status connected = Connect(server, state_->resolver, deadline).status();
       return {.body = connected.ok() ? response.error() : connected,
@@ -167,15 +168,15 @@ Response Client::Get(const config::Endpoint& server, const std::string& target,
   connection.stream = std::make_unique<Stream>(*std::move(socket), deadline);
   connection.opened = state_->clock.Steady();
   if (server.tls) {
-    const Status shaken = state_->Handshake(*connection.stream, server);
-    if (!shaken.ok()) {
+    const Status handshake = state_->Handshake(*connection.stream, server);
+    if (!handshake.ok()) {
       const bool was_silent =
-          shaken.code() == Code::kDeadlineExceeded || shaken.code() == Code::kCancelled;
-      return {.body = shaken, .was_connected = true, .has_handshake_failed = !was_silent};
+          handshake.code() == Code::kDeadlineExceeded || handshake.code() == Code::kCancelled;
+      return {.body = handshake, .was_connected = true, .has_handshake_failed = !was_silent};
     }
-    connection.permit = TakePermitToKeep();
+    connection.permit = TakeKeepAlivePermit();
   }
-  Result<Response> response = state_->Ask(std::move(connection), server, target);
+  Result<Response> response = state_->SendRequest(std::move(connection), server, target);
   if (!response.ok()) return {.body = response.error(), .was_connected = true};
   return *std::move(response);
 }
@@ -185,17 +186,17 @@ Result<Validity> Client::GetCertificateExpiry(const config::Endpoint& server,
   WARDEN_ASSIGN_OR_RETURN(const TlsContext context, MakeTlsContext({.insecure_skip_verify = true}));
   WARDEN_ASSIGN_OR_RETURN(auto socket, Connect(server, state_->resolver, deadline));
   Stream stream(std::move(socket), deadline);
-  const Status shaken = stream.Handshake(context, HostOf(server));
+  const Status handshake = stream.Handshake(context, HostOf(server));
   if (stream.certificate() == nullptr) {
-    return shaken.ok() ? Status(Code::kNotFound, "the server has no certificate") : shaken;
+    return handshake.ok() ? Status(Code::kNotFound, "the server has no certificate") : handshake;
   }
   return ValidityOf(stream.certificate());
 }
 
-Seconds CertainOffset(WallTime date, WallTime asked, WallTime answered) {
-  if (date > answered) return std::chrono::floor<Seconds>(date - answered);
+Seconds CertainOffset(WallTime date, WallTime sent_at, WallTime received_at) {
+  if (date > received_at) return std::chrono::floor<Seconds>(date - received_at);
   const WallTime latest = date + Seconds(1);
-  return latest < asked ? -std::chrono::floor<Seconds>(asked - latest) : Seconds(0);
+  return latest < sent_at ? -std::chrono::floor<Seconds>(sent_at - latest) : Seconds(0);
 }
 
 }  // namespace warden::http_client

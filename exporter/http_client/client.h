@@ -1,6 +1,5 @@
-// GET requests to other HTTP servers, and to this program's own daemon. Boost.Beast parses the
-// answers. A TLS connection is kept for the next request, because a handshake costs the server
-// processor time.
+// Sends GET requests to HTTP servers, including our own daemon. Boost.Beast parses the responses.
+// TLS connections are reused, because a handshake costs the server CPU time.
 #pragma once
 
 #include <memory>
@@ -17,12 +16,12 @@ namespace warden::http_client {
 inline constexpr ErrorReason kPageNotFound{"page_not_found"};  // status 404
 
 struct Response {
-  // The body of an answer with status 200. kUnauthenticated: the server wants a user, or another
-  // user. kDeadlineExceeded: the server was silent.
+  // The body of a 200 response. Fails with kUnauthenticated for status 401 or 403, and with
+  // kDeadlineExceeded if the server did not respond in time.
   Result<std::string> body = Status(Code::kUnknown, "not requested");
-  bool was_connected = false;         // the server has answered, or it accepts new connections
-  bool has_handshake_failed = false;  // the TLS handshake ended with an error, not with silence
-  // By how much the server's clock is at least ahead of this machine's; nullopt without a date.
+  bool was_connected = false;         // the server responded, or accepts new connections
+  bool has_handshake_failed = false;  // the TLS handshake failed, rather than timed out
+  // How far the server's clock is at least ahead of the local one. nullopt without a Date header.
   std::optional<Seconds> clock_offset;
 };
 
@@ -38,8 +37,8 @@ class Client {
   // `target` is the path with its query.
   Response Get(const config::Endpoint& server, const std::string& target, const Deadline& deadline);
 
-  // When the certificate expires that the server presents. The server is not verified, and gets no
-  // client certificate.
+  // Returns the validity period of the server's certificate. Does not verify the server, and sends
+  // no client certificate.
   Result<Validity> GetCertificateExpiry(const config::Endpoint& server, const Deadline& deadline);
 
  private:
@@ -47,8 +46,8 @@ class Client {
   const std::unique_ptr<State> state_;
 };
 
-// The difference that is certain between this machine's clock and a clock that showed `date`, cut
-// to a second, at some moment between `asked` and `answered`.
-Seconds CertainOffset(WallTime date, WallTime asked, WallTime answered);
+// Returns the smallest clock offset that explains `date`, which the server's clock showed,
+// truncated to seconds, at some point between `sent_at` and `received_at`.
+Seconds CertainOffset(WallTime date, WallTime sent_at, WallTime received_at);
 
 }  // namespace warden::http_client

@@ -18,14 +18,14 @@ Status TlsFailure(const std::string& action) {
   return {Code::kUnavailable, std::move(message)};
 }
 
-// OpenSSL was built for Debian and finds only Debian's authorities by itself.
-int TrustSystem(SSL_CTX* context) {
+// OpenSSL was built for Debian, so by default it finds CA certificates only at Debian's paths.
+int LoadSystemRoots(SSL_CTX* context) {
   const std::filesystem::path roots = SystemRoots();
   if (!roots.empty() && SSL_CTX_load_verify_file(context, roots.c_str()) != 1) return 0;
   return SSL_CTX_set_default_verify_paths(context);
 }
 
-Result<std::unique_ptr<Socket>> ConnectToFile(std::string_view path) {
+Result<std::unique_ptr<Socket>> ConnectToUnixSocket(std::string_view path) {
   auto socket = std::make_unique<Socket>(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK);
   if (!socket->ConnectUnix(path)) return SocketFailure();
   return socket;
@@ -39,7 +39,7 @@ Result<TlsContext> MakeTlsContext(const config::TlsConfig& tls) {
   if (!tls.insecure_skip_verify) {
     SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
     const int trusts = tls.ca_file.empty()
-                           ? TrustSystem(context.get())
+                           ? LoadSystemRoots(context.get())
                            : SSL_CTX_load_verify_file(context.get(), tls.ca_file.c_str());
     if (trusts != 1) return TlsFailure("read " + tls.ca_file.string());
   }
@@ -54,7 +54,7 @@ Result<TlsContext> MakeTlsContext(const config::TlsConfig& tls) {
 Result<std::unique_ptr<Socket>> Connect(const config::Endpoint& server, Resolver& resolver,
                                         const Deadline& deadline) {
   const std::optional<config::HostAndPort> address = config::AddressOf(server);
-  if (!address) return ConnectToFile(server.target.substr(server.target.find(':') + 1));
+  if (!address) return ConnectToUnixSocket(server.target.substr(server.target.find(':') + 1));
   WARDEN_ASSIGN_OR_RETURN(TcpConnection connection,
                           ConnectTcp(resolver, address->host, address->port, deadline));
   if (connection.socket != nullptr) return std::move(connection.socket);

@@ -1,4 +1,4 @@
-// One connection to a server, with or without TLS, on which every step ends at a deadline.
+// One connection to a server, with or without TLS, on which every operation has a deadline.
 #pragma once
 
 #include <openssl/ssl.h>
@@ -33,7 +33,7 @@ class Stream {
 
   // `name` is the host name or the address that the server's certificate must have.
   Status Handshake(const TlsContext& context, const std::string& name);
-  // The certificate that the server has presented, also in a failed handshake; null if none.
+  // The certificate that the server has presented, even if the handshake failed; null if none.
   const X509* certificate() const;
 
   Status Write(std::string_view bytes);

@@ -36,26 +36,26 @@ class HttpClient : public http::WebServer {
     return Client(tls, clock_).Get(server, "/hello", Soon());
   }
   // The body, or the error, for a server that sends these bytes.
-  std::string Receive(const std::string& answer) const {
-    const Result<std::string> body = Get(TcpPort(answer).endpoint()).body;
+  std::string Receive(const std::string& response) const {
+    const Result<std::string> body = Get(TcpPort(response).endpoint()).body;
     return body.ok() ? *body : "error: " + body.error().message();
   }
 
   SystemClock clock_;
 };
 
-TEST_F(HttpClient, TellsAClockThatIsAheadFromOneThatIsBehind) {
+TEST_F(HttpClient, ReportsTheSignOfTheClockOffset) {
   Start({.listen_addresses = {"127.0.0.1:0"}});
   const auto offset = [&](const Clock& clock) {
     return Client({}, clock).Get(Server("http"), "/hello", Soon()).clock_offset.value();
   };
   EXPECT_EQ(offset(clock_), Seconds(0));
-  // The server's own clock goes on meanwhile, by some seconds on a busy machine.
+  // The server's clock keeps running, which can add several seconds on a busy host.
   EXPECT_GE(offset(testing::FakeClock(clock_.Now() - Seconds(100))), Seconds(98));
   EXPECT_LE(offset(testing::FakeClock(clock_.Now() + Seconds(100))), -Seconds(60));
 }
 
-TEST_F(HttpClient, ShowsItsCertificate) {
+TEST_F(HttpClient, PresentsAClientCertificate) {
   const testing::CertificateFiles client = ca_.Issue("client");
   StartTls("  client_ca_file: ca.crt\n  client_auth_type: RequireAndVerifyClientCert\n");
   config::TlsConfig tls{.ca_file = ca_.file()};
@@ -69,8 +69,8 @@ TEST_F(HttpClient, ShowsItsCertificate) {
 
 TEST_F(HttpClient, VerifiesTheServer) {
   StartTls();
-  const testing::CertificateAuthority stranger(dir_, "stranger");
-  const Response refused = Get(Server("https"), {.ca_file = stranger.file()});
+  const testing::CertificateAuthority untrusted_ca(dir_, "stranger");
+  const Response refused = Get(Server("https"), {.ca_file = untrusted_ca.file()});
   EXPECT_FALSE(refused.body.ok());
   EXPECT_TRUE(refused.has_handshake_failed);
   config::TlsConfig other_name{.ca_file = ca_.file(), .server_name = "etcd.example.com"};
@@ -80,7 +80,7 @@ TEST_F(HttpClient, VerifiesTheServer) {
   EXPECT_FALSE(Get(Server("http")).body.ok()) << "plain text on a TLS port";
 }
 
-TEST_F(HttpClient, KeepsATlsConnectionWhileTheServerDoes) {
+TEST_F(HttpClient, ReusesATlsConnectionUntilTheServerClosesIt) {
   StartTls();
   Client client({.ca_file = ca_.file()}, clock_);
   const std::set<std::string> before = ListOpenSockets();
@@ -96,7 +96,7 @@ TEST_F(HttpClient, KeepsATlsConnectionWhileTheServerDoes) {
   EXPECT_FALSE(refused.was_connected);
 }
 
-TEST_F(HttpClient, TellsSilenceFromARefusal) {
+TEST_F(HttpClient, DistinguishesATimeoutFromARefusedConnection) {
   const Deadline deadline{.at = clock_.Steady() + Milliseconds(300), .stop = {}};
   const Response silent =
       Client({}, clock_).Get(TcpPort(TcpPort::Kind::kHangs).endpoint(), "/", deadline);
@@ -105,7 +105,7 @@ TEST_F(HttpClient, TellsSilenceFromARefusal) {
   EXPECT_FALSE(Get(TcpPort(TcpPort::Kind::kRefuses).endpoint()).was_connected);
 }
 
-TEST_F(HttpClient, TellsSilenceFromAFailedHandshake) {
+TEST_F(HttpClient, DistinguishesATimeoutFromAFailedHandshake) {
   const TcpPort port(TcpPort::Kind::kHangs);
   config::Endpoint server = port.endpoint();
   server.tls = true;
@@ -115,13 +115,13 @@ TEST_F(HttpClient, TellsSilenceFromAFailedHandshake) {
   EXPECT_FALSE(silent.has_handshake_failed);
 }
 
-TEST_F(HttpClient, AcceptsOnlyWholeAnswers) {
+TEST_F(HttpClient, AcceptsOnlyCompleteResponses) {
   const std::string chunked = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n";
   EXPECT_EQ(Receive(chunked + "1\r\nc\r\n0\r\n\r\n"), "abc");
-  for (const std::string& answer :
+  for (const std::string& response :
        {chunked, std::string("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nab"), std::string(),
         std::string("SSH-2.0-OpenSSH\r\n"), std::string("HTTP/1.1 302 Found\r\n\r\n")}) {
-    EXPECT_TRUE(Receive(answer).starts_with("error: ")) << answer;
+    EXPECT_TRUE(Receive(response).starts_with("error: ")) << response;
   }
   const TcpPort huge("HTTP/1.1 200 OK\r\nContent-Length: 9000000000\r\n\r\n");
   EXPECT_EQ(Get(huge.endpoint()).body.status().code(), Code::kResourceExhausted);
@@ -139,14 +139,14 @@ TEST(HttpDate, HasOneFormat) {
   EXPECT_EQ(FormatDate(WallTime()), "Thu, 01 Jan 1970 00:00:00 GMT");
 }
 
-TEST(CertainOffset, AllowsForTheCutSecondAndTheRoundTrip) {
-  const WallTime asked{Seconds(1000)};
-  const WallTime answered = asked + Seconds(2);
-  EXPECT_EQ(CertainOffset(WallTime(Seconds(1001)), asked, answered), Seconds(0));
-  EXPECT_EQ(CertainOffset(WallTime(Seconds(999)), asked, answered), Seconds(0));
-  EXPECT_EQ(CertainOffset(WallTime(Seconds(997)), asked, answered), -Seconds(2));
-  EXPECT_EQ(CertainOffset(WallTime(Seconds(1002)), asked, answered), Seconds(0));
-  EXPECT_EQ(CertainOffset(WallTime(Seconds(1040)), asked, answered), Seconds(38));
+TEST(CertainOffset, AllowsForTruncationAndTheRoundTrip) {
+  const WallTime sent_at{Seconds(1000)};
+  const WallTime received_at = sent_at + Seconds(2);
+  EXPECT_EQ(CertainOffset(WallTime(Seconds(1001)), sent_at, received_at), Seconds(0));
+  EXPECT_EQ(CertainOffset(WallTime(Seconds(999)), sent_at, received_at), Seconds(0));
+  EXPECT_EQ(CertainOffset(WallTime(Seconds(997)), sent_at, received_at), -Seconds(2));
+  EXPECT_EQ(CertainOffset(WallTime(Seconds(1002)), sent_at, received_at), Seconds(0));
+  EXPECT_EQ(CertainOffset(WallTime(Seconds(1040)), sent_at, received_at), Seconds(38));
 }
 
 }  // namespace
