@@ -1,4 +1,4 @@
-// Turns a stored object of Kubernetes into the JSON that the API server would send. Pure.
+// Turns a stored Kubernetes object into the JSON that the API server would send. Pure.
 #pragma once
 
 #include <string>
@@ -18,14 +18,14 @@ struct Decoded {
   std::vector<std::string> unknown_fields = {};  // their paths, such as "spec.unknownField47"
 };
 
-// Reads Protobuf of the API server, or any JSON object. kInvalidArgument: the value is neither.
-// kUnimplemented: the kind is unknown. kDataLoss: the value is damaged. No error has a part of the
-// value, except the kind.
+// Decodes the API server's Protobuf, or any JSON object. kInvalidArgument: the value is neither.
+// kUnimplemented: the kind is unknown. kDataLoss: the value is damaged. Errors reveal nothing of
+// the value except its kind.
 Result<Decoded> Decode(std::string_view value);
 
 // The value at a path of fields such as "spec.ports"; null if it is missing.
 const ParsedJson& FieldAt(const ParsedJson& object, std::string_view path);
-// The same for a text or a number, as text; otherwise empty.
+// Like FieldAt, but returns a string or an integer as text, and "" for any other type.
 std::string TextAt(const ParsedJson& object, std::string_view path);
 
 }  // namespace warden::kubernetes

@@ -27,15 +27,16 @@ std::optional<std::string> DecryptWith(std::string_view mark, std::string_view s
                                        std::string_view key, std::string_view value) {
   const std::string_view sealed = value.substr(mark.size());
   if (value.starts_with(kGcmMark)) return DecryptAesGcm(secret, sealed, key);
-  std::optional<std::string> clear = DecryptAesCbc(secret, sealed);
-  // CBC does not prove the key: a wrong key gives a valid padding once in 256 times.
-  const bool is_object = clear && (clear->starts_with(kProtobufMark) || clear->starts_with("{\""));
-  return is_object ? clear : std::nullopt;
+  std::optional<std::string> plaintext = DecryptAesCbc(secret, sealed);
+  // CBC is not authenticated: a wrong key yields valid padding about once in 256 times.
+  const bool is_object =
+      plaintext && (plaintext->starts_with(kProtobufMark) || plaintext->starts_with("{\""));
+  return is_object ? plaintext : std::nullopt;
 }
 
 // How well a rule of the file fits the key: 3 for "secrets" or "deployments.apps", 2 for "*." or
 // "*.apps", 1 for "*.*", and 0 if it does not fit. The API server uses only the best fit.
-int RateRule(std::string_view rule, const ObjectKey& key) {
+int RuleSpecificity(std::string_view rule, const ObjectKey& key) {
   const std::size_t dot = std::min(rule.find('.'), rule.size());
   const std::string_view plural = rule.substr(0, dot);
   const std::string_view group = rule.substr(std::min(dot + 1, rule.size()));
@@ -47,8 +48,8 @@ int RateRule(std::string_view rule, const ObjectKey& key) {
   return own == group ? 2 : 0;
 }
 
-// Returns where the name ends that has its first colon just before `end`. K3s puts a time with
-// colons into the name. The random bytes behind a name seldom look like more of it.
+// Returns the end of the key name, whose first colon is just before `end`. K3s puts a timestamp
+// with colons in the name. The ciphertext after the name rarely looks like more of it.
 std::size_t FindEndOfName(std::string_view value, std::size_t end) {
   constexpr std::size_t kBlockBytes = 16;
   constexpr std::size_t kUnlikelyBytes = 5;
@@ -177,7 +178,7 @@ Result<std::string> EncryptionKeys::Decrypt(std::string_view key, std::string_vi
     for (const Key& each : entry.keys) {
       if (each.mark != mark) continue;
       is_named = true;
-      if (auto clear = DecryptWith(mark, each.secret, key, value)) return *std::move(clear);
+      if (auto plaintext = DecryptWith(mark, each.secret, key, value)) return *std::move(plaintext);
     }
   }
   if (!is_given()) {
@@ -193,9 +194,9 @@ Result<std::string> EncryptionKeys::Decrypt(std::string_view key, std::string_vi
 std::string_view EncryptionKeys::Open(std::string_view key, std::string_view value,
                                       std::string& buffer) const {
   if (!is_given() || !IsAesMark(value)) return value;
-  Result<std::string> clear = Decrypt(key, value);
-  if (!clear.ok()) return value;
-  buffer = *std::move(clear);
+  Result<std::string> plaintext = Decrypt(key, value);
+  if (!plaintext.ok()) return value;
+  buffer = *std::move(plaintext);
   return buffer;
 }
 
@@ -204,16 +205,17 @@ bool EncryptionKeys::CanRead(std::string_view key, std::string_view value) const
   const auto rate = [&](const Entry& entry) {
     int fit = 0;
     for (const std::string& rule : entry.resources) {
-      if (object) fit = std::max(fit, RateRule(rule, *object));
+      if (object) fit = std::max(fit, RuleSpecificity(rule, *object));
     }
     return fit;
   };
   int best = 0;
   for (const Entry& entry : entries_) best = std::max(best, rate(entry));
-  const bool is_clear = !value.starts_with(kEncryptedMark);
-  if (best == 0) return is_clear;
+  const bool is_plaintext = !value.starts_with(kEncryptedMark);
+  if (best == 0) return is_plaintext;
   const auto opens = [&](const Key& each) {
-    if (each.mark.empty() || !value.starts_with(each.mark)) return each.mark.empty() && is_clear;
+    if (each.mark.empty() || !value.starts_with(each.mark))
+      return each.mark.empty() && is_plaintext;
     return !IsAesMark(each.mark) || DecryptWith(each.mark, each.secret, key, value);
   };
   return std::ranges::any_of(entries_, [&](const Entry& entry) {

@@ -1,4 +1,4 @@
-// Values that the API server has encrypted at rest:
+// Decrypts values that the API server has encrypted at rest:
 // https://kubernetes.io/docs/tasks/administer-cluster/encrypt-data/
 #pragma once
 
@@ -11,8 +11,9 @@
 
 namespace warden::kubernetes {
 
-// The clear text before an encrypted value, such as "k8s:enc:aescbc:v1:key1:". Empty: the value is
-// not encrypted. A name can have colons, so its end is a good guess; see EncryptionKeys::MarkOf.
+// Returns the plaintext prefix ("mark") of an encrypted value, such as "k8s:enc:aescbc:v1:key1:",
+// or "" if it is not encrypted. A key name can contain colons, so its end is a guess; see
+// EncryptionKeys::MarkOf.
 std::string_view EncryptionMark(std::string_view value);
 // "the key key1 of aescbc"
 std::string DescribeMark(std::string_view mark);
@@ -20,28 +21,28 @@ std::string DescribeMark(std::string_view mark);
 // The keys of an EncryptionConfiguration. The default has no keys.
 class EncryptionKeys {
  public:
-  // kInvalidArgument names the line. No error has a part of a key.
+  // Fails with kInvalidArgument and the line number. Errors never contain key material.
   static Result<EncryptionKeys> Parse(std::string_view text, const std::string& file);
   // An empty path gives the default.
   static Result<EncryptionKeys> Read(Files& files, const Files::Path& file);
 
-  // Returns a value that is not encrypted as it is. kFailedPrecondition: the key is missing or
-  // wrong. kUnimplemented: the provider is not aescbc or aesgcm.
+  // Returns an unencrypted value unchanged. kFailedPrecondition: the key is missing or wrong.
+  // kUnimplemented: the provider is not aescbc or aesgcm.
   Result<std::string> Decrypt(std::string_view key, std::string_view value) const;
-  // The same without a copy of a clear value, and without errors: returns `value` unless it can be
-  // decrypted into `buffer`.
+  // Like Decrypt, but never fails and does not copy an unencrypted value. Returns `value` unless it
+  // can be decrypted into `buffer`.
   std::string_view Open(std::string_view key, std::string_view value, std::string& buffer) const;
 
   // The longest configured mark that the value begins with, or else its EncryptionMark.
   std::string_view MarkOf(std::string_view value) const;
   bool is_given() const { return !file_.empty(); }
-  // Whether an API server with this configuration reads the value.
+  // Whether an API server with this configuration could read the value.
   bool CanRead(std::string_view key, std::string_view value) const;
 
  private:
   struct Key {
     std::string mark;    // empty: the provider `identity`
-    std::string secret;  // empty for other providers than aescbc and aesgcm
+    std::string secret;  // empty for providers other than aescbc and aesgcm
   };
   struct Entry {
     std::vector<std::string> resources;

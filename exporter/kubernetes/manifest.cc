@@ -103,11 +103,11 @@ void CopyField(const ParsedJson& from, const char* name, ParsedJson& to, const c
 
 // The API server stores CRDs as v1beta1, but accepts only v1. There, the settings that all versions
 // share are repeated in each version.
-void ConvertDefinitionToV1(ParsedJson& definition) {
-  ParsedJson* versions = MutableFieldAt(definition, "spec.versions");
+void ConvertCrdToV1(ParsedJson& crd) {
+  ParsedJson* versions = MutableFieldAt(crd, "spec.versions");
   if (versions == nullptr) return;
-  definition["apiVersion"] = "apiextensions.k8s.io/v1";
-  ParsedJson& spec = definition["spec"];
+  crd["apiVersion"] = "apiextensions.k8s.io/v1";
+  ParsedJson& spec = crd["spec"];
   for (ParsedJson& version : *versions) {
     CopyField(spec, "validation", version, "schema");
     for (const char* name : {"subresources", "additionalPrinterColumns", "selectableFields"}) {
@@ -135,7 +135,7 @@ void ConvertDefinitionToV1(ParsedJson& definition) {
 }  // namespace
 
 void MakeManifest(const ObjectKey& key, ParsedJson& object) {
-  if (TextAt(object, "apiVersion") == "apiextensions.k8s.io/v1beta1") ConvertDefinitionToV1(object);
+  if (TextAt(object, "apiVersion") == "apiextensions.k8s.io/v1beta1") ConvertCrdToV1(object);
   if (key.Is("services")) RemoveAllocatedAddresses(object);
   if (key.Is("nodes")) EraseAt(object, "spec", {"podCIDR", "podCIDRs"});
   if (key.is_namespace()) EraseAt(object, "", {"spec"});

@@ -105,7 +105,7 @@ void Clean(ParsedJson& object) {
   EraseFields(metadata, {"uid", "resourceVersion", "generation", "creationTimestamp", "selfLink",
                          "deletionTimestamp", "deletionGracePeriodSeconds", "managedFields",
                          "ownerReferences"});
-  // The selector of a Job has its uid.
+  // A Job's generated selector contains its UID.
   if (TextAt(object, "kind") == "Job" && FieldAt(object, "spec.manualSelector") != true) {
     ParsedJson* spec = FindPart(&object, "spec");
     EraseFields(spec, {"selector"});
@@ -151,7 +151,8 @@ std::optional<ParsedJson> ReadContent(std::string_view value) {
   return std::move(object);
 }
 
-// A write renews the time in the entry of its manager. It can also take fields from other entries.
+// A write updates the timestamp in its manager's entry. It can also take over other entries'
+// fields.
 std::string FindManager(const ParsedJson& before, const ParsedJson& after) {
   const ParsedJson& old_entries = FieldAt(before, "metadata.managedFields");
   std::set<std::string> renewed;

@@ -19,11 +19,12 @@ constexpr auto kUsualRoots =
     std::to_array<std::string_view>({"/registry/", kOpenShiftTenant, kOpenShiftRoot});
 
 // The folders that do not have the name of their resource.
-constexpr auto kOddFolders = std::to_array<Spelling>({{"services/specs/", "services"},
-                                                      {"services/endpoints/", "endpoints"},
-                                                      {"minions/", "nodes"},
-                                                      {"controllers/", "replicationcontrollers"},
-                                                      {"ingress/", "ingresses"}});
+constexpr auto kIrregularFolders =
+    std::to_array<Spelling>({{"services/specs/", "services"},
+                             {"services/endpoints/", "endpoints"},
+                             {"minions/", "nodes"},
+                             {"controllers/", "replicationcontrollers"},
+                             {"ingress/", "ingresses"}});
 
 constexpr auto kShortNames = std::to_array<Spelling>({{"cj", "cronjobs"},
                                                       {"cm", "configmaps"},
@@ -80,9 +81,10 @@ std::size_t SizeOfRoot(std::string_view key) {
   for (int element = 0; element < kElementsMax && !TakeElement(rest).empty(); ++element) {
     std::string_view after = rest;
     const std::string_view next = TakeElement(after);
-    const auto is_odd = [&](const Spelling& each) { return rest.starts_with(each.first); };
+    const auto is_irregular = [&](const Spelling& each) { return rest.starts_with(each.first); };
     if (IsBuiltInResource(next) || next.find('.') != std::string_view::npos ||
-        std::ranges::any_of(kOddFolders, is_odd) || next == "ranges" || next == "masterleases") {
+        std::ranges::any_of(kIrregularFolders, is_irregular) || next == "ranges" ||
+        next == "masterleases") {
       return key.size() - rest.size();
     }
   }
@@ -94,17 +96,17 @@ std::string_view PluralOfShortName(std::string_view word) {
   return known == kShortNames.end() ? word : known->second;
 }
 
-// The name of the result is all that follows the folder.
+// The result's `name` is everything after the folder.
 std::optional<ObjectKey> ParseFolder(std::string_view key) {
   ObjectKey parsed;
   parsed.root = key.substr(0, SizeOfRoot(key));
   if (parsed.root.empty()) return std::nullopt;
   std::string_view rest = key.substr(parsed.root.size());
-  const auto* const odd = std::ranges::find_if(
-      kOddFolders, [&](const Spelling& each) { return rest.starts_with(each.first); });
-  if (odd != kOddFolders.end()) {
-    parsed.plural = odd->second;
-    rest.remove_prefix(odd->first.size());
+  const auto* const irregular = std::ranges::find_if(
+      kIrregularFolders, [&](const Spelling& each) { return rest.starts_with(each.first); });
+  if (irregular != kIrregularFolders.end()) {
+    parsed.plural = irregular->second;
+    rest.remove_prefix(irregular->first.size());
   } else {
     parsed.plural = TakeElement(rest);
     const bool is_group = parsed.plural.find('.') != std::string_view::npos;
@@ -198,8 +200,9 @@ std::string PublicNameOf(std::string_view key, const std::vector<std::string>& n
 }
 
 std::string FolderOf(std::string_view plural) {
-  const auto* const odd = std::ranges::find(kOddFolders, plural, &Spelling::second);
-  return odd == kOddFolders.end() ? std::string(plural) + "/" : std::string(odd->first);
+  const auto* const irregular = std::ranges::find(kIrregularFolders, plural, &Spelling::second);
+  return irregular == kIrregularFolders.end() ? std::string(plural) + "/"
+                                              : std::string(irregular->first);
 }
 
 std::string PluralOf(std::string_view singular) {
@@ -225,7 +228,7 @@ bool NamesResource(std::string_view type, const ObjectKey& key) {
   }
   if (PluralOfShortName(word) != key.plural && PluralOf(word) != key.plural) return false;
   if (key.root == kOpenShiftRoot && group.ends_with(".openshift.io")) return true;
-  // Keys of built-in resources do not name their groups. These resources win, as with kubectl.
+  // Keys of built-in resources omit their group. As in kubectl, they take precedence over CRDs.
   if (key.group.empty()) return group.find('.') == std::string::npos || group.ends_with(".k8s.io");
   return group.empty() ? !IsBuiltInResource(key.plural) : group == key.group;
 }

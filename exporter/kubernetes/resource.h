@@ -8,14 +8,14 @@
 
 namespace warden::kubernetes {
 
-// The folders of some resources, below the root.
+// The key prefixes ("folders") of some resources, relative to the root.
 inline constexpr std::string_view kNamespaces = "namespaces/";
 inline constexpr std::string_view kClaims = "persistentvolumeclaims/";
 inline constexpr std::string_view kVolumes = "persistentvolumes/";
 inline constexpr std::string_view kServices = "services/specs/";
 inline constexpr std::string_view kDefinitions = "apiextensions.k8s.io/customresourcedefinitions/";
 
-// The parts of a key ROOT/[GROUP/]PLURAL/[NAMESPACE/]NAME. They refer to the key.
+// The parts of a key ROOT/[GROUP/]PLURAL/[NAMESPACE/]NAME. They are views into the key.
 struct ObjectKey {
   std::string_view root;        // the --etcd-prefix of the API server, between slashes
   std::string_view folder;      // the key up to the namespace or the name, with the last slash
@@ -29,35 +29,35 @@ struct ObjectKey {
   // The namespace that the object is in, or that it is.
   std::string_view Scope() const { return is_namespace() ? name : name_space; }
 
-  // The root with the namespaces and definitions of this object. One etcd can have several tenants.
+  // The root that has this object's Namespace and CRD. One etcd can serve several API servers.
   std::string_view Tenant() const;
   // All roots of this tenant.
   std::vector<std::string> Roots() const;
   // The key of another object of this tenant: KeyOf(kNamespaces, "shop").
   std::string KeyOf(std::string_view in, std::string_view path) const;
-  // The keys of the Namespace and of the definition whose deletion deletes this object.
+  // The keys of the Namespace and of the CRD whose deletion also deletes this object.
   std::vector<std::string> Containers() const;
 
   bool IsIn(std::string_view in) const { return folder.substr(root.size()) == in; }
   bool is_namespace() const { return IsIn(kNamespaces); }
   bool is_container() const { return is_namespace() || IsIn(kDefinitions); }
   bool is_claim() const { return Is("persistentvolumeclaims"); }
-  // A CustomResourceDefinition describes the resource.
+  // Whether a CRD defines the resource.
   bool is_custom() const;
   // Events and leases, which come and go all the time.
   bool is_transient() const;
   // Controllers make these objects from other objects, and replace them routinely.
   bool is_derived() const;
-  // Claims, Secrets, ConfigMaps and service accounts, which a controller would create empty.
+  // PVCs, Secrets, ConfigMaps and service accounts, which a controller would create empty.
   bool is_data() const;
-  // An object of is_data, a volume, a Namespace or a definition: its deletion takes data along.
+  // Whether deleting the object loses data: is_data(), a PersistentVolume, a Namespace or a CRD.
   bool holds_data() const { return is_data() || is_container() || IsIn(kVolumes); }
   // Pods, and the objects from which controllers make pods.
   bool is_workload() const;
 
   bool Is(std::string_view built_in) const { return group.empty() && plural == built_in; }
 };
-// nullopt: the key does not have the form of the API server. The root ends before the first
+// Returns nullopt if the key does not have the API server's layout. The root ends before the first
 // built-in resource or API group, so keys of other programs can fit too: see ParseObjectKey.
 std::optional<ObjectKey> ParseKey(std::string_view key);
 // Whether the key is below /registry/, or below one of the two roots of OpenShift.
@@ -79,7 +79,7 @@ std::string PluralOf(std::string_view singular);
 // Whether kubectl would take `type` for the resource: "deploy", "Deployment", "deployments.apps",
 // "deployments.v1.apps", "all".
 bool NamesResource(std::string_view type, const ObjectKey& key);
-// Whether kubectl knows the type without a definition.
+// Whether kubectl knows the type without a CRD.
 bool IsBuiltInType(std::string_view type);
 
 }  // namespace warden::kubernetes

@@ -24,14 +24,14 @@ bool IsListOfTypes(std::string_view word) {
 }
 
 // A name of the selector, as kubectl reads it.
-struct Spelled {
+struct TypeAndName {
   std::string_view types;
   std::string_view name;  // empty: all objects of the types
 };
 
-Spelled SplitName(const Selector& selector, std::string_view name) {
+TypeAndName SplitName(const Selector& selector, std::string_view name) {
   if (IsBareWord(name))
-    return selector.type.empty() ? Spelled{name, ""} : Spelled{selector.type, name};
+    return selector.type.empty() ? TypeAndName{name, ""} : TypeAndName{selector.type, name};
   const std::size_t slash = name.find('/');
   return {name.substr(0, slash), name.substr(slash + 1)};
 }
@@ -57,9 +57,9 @@ bool IsInNamespaces(const Selector& selector, const ObjectKey& object) {
 
 bool NamesObject(const Selector& selector, std::string_view name, const ObjectKey& object) {
   if (!CanNameObject(name) || !IsOfTenant(selector, object)) return false;
-  const Spelled spelled = SplitName(selector, name);
-  const bool is_named = spelled.name.empty() ? IsBareWord(name) : spelled.name == object.name;
-  return is_named && IsInNamespaces(selector, object) && NamesType(selector, spelled.types, object);
+  const TypeAndName parsed = SplitName(selector, name);
+  const bool is_named = parsed.name.empty() ? IsBareWord(name) : parsed.name == object.name;
+  return is_named && IsInNamespaces(selector, object) && NamesType(selector, parsed.types, object);
 }
 
 bool IsNear(std::string_view typed, std::string_view known) {
@@ -67,13 +67,13 @@ bool IsNear(std::string_view typed, std::string_view known) {
 }
 
 // Whether the name would mean the object after a small correction, or with another namespace.
-bool NearlyNames(const Selector& selector, const Spelled& spelled, const ObjectKey& object) {
-  if (!NamesType(selector, spelled.types, object)) {
-    return (spelled.name.empty() || spelled.name == object.name) &&
-           IsNear(spelled.types, object.plural);
+bool NearlyNames(const Selector& selector, const TypeAndName& parsed, const ObjectKey& object) {
+  if (!NamesType(selector, parsed.types, object)) {
+    return (parsed.name.empty() || parsed.name == object.name) &&
+           IsNear(parsed.types, object.plural);
   }
-  return spelled.name.empty() || spelled.name == object.name ||
-         (IsInNamespaces(selector, object) && IsNear(spelled.name, object.name));
+  return parsed.name.empty() || parsed.name == object.name ||
+         (IsInNamespaces(selector, object) && IsNear(parsed.name, object.name));
 }
 
 }  // namespace
@@ -90,13 +90,13 @@ bool Selector::Matches(std::string_view key) const {
   const auto begins = [&](const std::string& prefix) { return key.starts_with(prefix); };
   if (empty() || std::ranges::any_of(prefixes, begins)) return true;
   if (!type.empty() && key == type) return true;
-  // A search of the archive asks for millions of keys, and most have another name.
-  const auto ends_otherwise = [&](std::string_view name) {
+  // Fast path: an archive search tests millions of keys, and most have a different suffix.
+  const auto has_other_suffix = [&](std::string_view name) {
     const std::size_t slash = name.rfind('/');
     if (slash != std::string_view::npos) return !key.ends_with(name.substr(slash));
     return !type.empty() && !key.ends_with(name);
   };
-  if (std::ranges::all_of(names, ends_otherwise) && !has_whole_namespaces()) return false;
+  if (std::ranges::all_of(names, has_other_suffix) && !has_whole_namespaces()) return false;
   if (names.contains(key)) return true;
   const std::optional<ObjectKey> object = ParseKey(key);
   if (!object) return false;
@@ -119,9 +119,9 @@ void Selector::Define(std::string_view key, std::string_view value,
   const auto object = key.find(kDefinitions) == key.npos ? std::nullopt : ParseKey(key);
   if (!object) return;
   std::string buffer;
-  const Result<Decoded> definition = Decode(encryption.Open(key, value, buffer));
-  if (!definition.ok()) return;
-  const ParsedJson& own = FieldAt(definition->json, "spec.names");
+  const Result<Decoded> crd = Decode(encryption.Open(key, value, buffer));
+  if (!crd.ok()) return;
+  const ParsedJson& own = FieldAt(crd->json, "spec.names");
   std::vector<std::string> words = FindStrings(own, "shortNames");
   std::ranges::move(FindStrings(own, "categories"), std::back_inserter(words));
   words.insert(words.end(), {TextAt(own, "singular"), ToLower(TextAt(own, "kind"))});
@@ -197,9 +197,9 @@ void NameCheck::Suggest(std::string_view key, const std::optional<ObjectKey>& ob
       const bool is_near = key.starts_with(std::string_view(name).substr(0, folder)) &&
                            IsNear(std::string_view(name).substr(folder), key.substr(folder));
       if (is_near) add(name, std::string(key));
-    } else if (const Spelled spelled = SplitName(selector_, name);
-               NearlyNames(selector_, spelled, *object)) {
-      add(name, object->Resource() + (spelled.name.empty() ? "" : "/" + std::string(object->name)) +
+    } else if (const TypeAndName parsed = SplitName(selector_, name);
+               NearlyNames(selector_, parsed, *object)) {
+      add(name, object->Resource() + (parsed.name.empty() ? "" : "/" + std::string(object->name)) +
                     (object->name_space.empty() ? "" : " -n " + std::string(object->name_space)));
     }
   }
@@ -234,9 +234,9 @@ std::string NameCheck::Missing() const {
   for (const std::string& name : namespaces_) missing.push_back("the namespace " + name);
   for (std::string& each : missing) each = ToSingleLine(each);
   // The user may have meant several types, as in `deploy svc`.
-  const bool is_in_doubt = !selector_.type.empty() && !are_keys && !has_typed_object_;
+  const bool is_ambiguous = !selector_.type.empty() && !are_keys && !has_typed_object_;
   return Join(missing, ", ") +
-         (is_in_doubt && !missing.empty()
+         (is_ambiguous && !missing.empty()
               ? " (read as TYPE NAME; for several types, write a list with commas)"
               : "");
 }

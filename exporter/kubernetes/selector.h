@@ -1,4 +1,4 @@
-// The keys that a user has named: literally, by prefix, by namespace, or as objects of kubectl.
+// Selects keys literally, by prefix, by namespace, or by kubectl-style object names.
 #pragma once
 
 #include <map>
@@ -26,7 +26,7 @@ struct Selector {
   std::string type = {};
   bool has_all_namespaces = false;
   std::string tenant = {};  // objects are looked for only below this root; empty: below all
-  // The resources of stored definitions, by their short names, kinds and categories.
+  // Maps the short names, kinds and categories of stored CRDs to their resources.
   std::multimap<std::string, std::string, std::less<>> aliases = {};
 
   bool empty() const { return names.empty() && prefixes.empty() && namespaces.empty(); }
@@ -36,9 +36,9 @@ struct Selector {
   // Whether the name is a NAME of `TYPE NAME...`.
   bool HasType(std::string_view name) const;
 
-  // Whether a type can be an alias, so that the stored definitions must be shown to Define.
+  // Whether a type could be an alias, in which case the stored CRDs must be passed to Define.
   bool needs_definitions() const;
-  // Learns the aliases from the value, if the key is that of a definition.
+  // If the key belongs to a CRD, learns the aliases from its value.
   void Define(std::string_view key, std::string_view value, const EncryptionKeys& encryption);
 };
 
@@ -53,9 +53,9 @@ class NameCheck {
   explicit NameCheck(const Selector& selector);
 
   void See(std::string_view key);
-  // Whether further keys can change nothing.
+  // Whether the result is final, so that no more keys are needed.
   bool is_done() const;
-  // What has matched no key, for a message; empty: nothing.
+  // Lists the names that matched no key, for an error message. Empty if all matched.
   std::string Missing() const;
   // "; the nearest names are: secrets/db -n shop", or empty.
   std::string Suggestion() const;
@@ -66,8 +66,8 @@ class NameCheck {
   const Selector& selector_;
   std::set<std::string, std::less<>> unseen_;          // names that have matched nothing
   std::set<std::string, std::less<>> only_keys_;       // NAMEs that are keys, and not objects
-  std::set<std::string, std::less<>> namespaces_;      // that have matched nothing
-  std::map<std::string, std::set<std::string>> near_;  // what each name may have meant
+  std::set<std::string, std::less<>> namespaces_;      // namespaces that have matched nothing
+  std::map<std::string, std::set<std::string>> near_;  // the suggestions for each name
   std::size_t compared_ = 0;
   bool is_type_a_key_ = false;
   bool has_typed_object_ = false;

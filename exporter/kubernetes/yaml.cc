@@ -10,7 +10,7 @@
 namespace warden::kubernetes {
 namespace {
 
-// Texts that begin with a letter or a slash cannot be numbers or times.
+// Strings that begin with a letter or a slash cannot be numbers or times.
 bool NeedsNoQuotes(std::string_view text) {
   const std::string lower = ToLower(text);
   const bool begins_well =
@@ -20,7 +20,7 @@ bool NeedsNoQuotes(std::string_view text) {
          !config::ParseOldBoolean(lower);
 }
 
-// YAML reads the escapes of JSON. It must not meet line breaks of Unicode or control characters.
+// YAML accepts JSON's escapes, but Unicode line breaks and control characters must be escaped too.
 std::string FormatYamlScalar(const ParsedJson& value) {
   if (!value.is_string()) return DumpJson(value);
   const auto& text = value.get_ref<const std::string&>();

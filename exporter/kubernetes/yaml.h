@@ -1,5 +1,5 @@
 // Writes JSON as YAML that kubectl reads back unchanged. The emitter of yaml-cpp cannot do this: it
-// leaves texts such as "on" and "010" without quotes, and its blocks change the last line break.
+// leaves strings such as "on" and "010" without quotes, and its blocks change the last line break.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace warden::kubernetes {
 
-// The layout is that of kubectl: sorted keys, and blocks for texts of several lines.
+// The layout matches kubectl's: sorted keys, and blocks for multi-line strings.
 std::string FormatYaml(const ParsedJson& document);
 
 }  // namespace warden::kubernetes

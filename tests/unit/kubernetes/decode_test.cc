@@ -1,5 +1,5 @@
-// objects_test.py compares the decoder with a real API server. These tests have what it cannot
-// make.
+// objects_test.py compares the decoder with a real API server. These tests cover the inputs that an
+// API server cannot produce.
 #include "exporter/kubernetes/decode.h"
 
 #include <gtest/gtest.h>
@@ -30,7 +30,7 @@ TEST(Decode, KeepsZeroAndFalseOnlyWhereTheyWereSet) {
   EXPECT_EQ(DumpJson(decoded->json["spec"]), R"({"replicas":0,"selector":null})");
 }
 
-TEST(Decode, NamesWhatItDoesNotKnow) {
+TEST(Decode, ReportsUnknownFieldsAndKinds) {
   const auto decoded = Decode(StoredAs("v1", "Pod", WireBytes(2, WireVarint(999, 1))));
   ASSERT_TRUE(decoded.ok());
   EXPECT_EQ(decoded->unknown_fields, std::vector<std::string>{"spec.unknownField999"});
@@ -48,7 +48,7 @@ TEST(Yaml, QuotesWhatWouldBeReadAsAnotherType) {
             "a:\n- b: |\n    x\n    y\n  c: {}\n- \"\"\n- \"1e3\"\n- \"a: b\"\n\"on\": \"010\"\n");
 }
 
-TEST(Secret, HasNoValueLeftButShowsWhatChanged) {
+TEST(Secret, HidesAllValuesButMarksChanges) {
   const auto make = [](const std::string& password) {
     return ParsedJson{{"data", {{"password", password}, {"user", "PRIVATE"}}},
                       {"unknownField9", {"PRIVATE"}},

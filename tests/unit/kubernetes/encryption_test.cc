@@ -34,7 +34,7 @@ TEST(EncryptionKeys, UsesOnlyTheMostSpecificRuleAndWholeNames) {
   EXPECT_TRUE(reads("jobs", "any"));
 }
 
-TEST(EncryptionMark, HasTheColonsOfANameButNotThoseOfRandomBytes) {
+TEST(EncryptionMark, IncludesColonsInTheKeyNameButNotInTheCiphertext) {
   for (const std::string provider : {"aescbc", "aesgcm"}) {
     for (const char* name : {"key1", "key-2026-02-12T22:27:05Z"}) {
       const std::string mark = "k8s:enc:" + provider + ":v1:" + name + ":";

@@ -8,7 +8,7 @@
 namespace warden::kubernetes {
 namespace {
 
-TEST(Selector, TakesTheNamesOfKubectl) {
+TEST(Selector, AcceptsKubectlNames) {
   const auto matches = [](const char* name, const std::string& key) {
     return Selector{.names = {name}, .namespaces = {"shop"}}.Matches("/registry/" + key);
   };
@@ -77,7 +77,7 @@ TEST(NameCheck, SuggestsTheNearestNames) {
   EXPECT_EQ(suggest({"secret/password"}), "");
 }
 
-TEST(NameCheck, NamesWhatHasMatchedNothing) {
+TEST(NameCheck, ReportsUnmatchedNames) {
   const auto missing = [](const std::vector<std::string>& words, const char* name_space = "shop") {
     Selector selector = ReadNames(words);
     selector.namespaces = {name_space};
@@ -96,7 +96,7 @@ TEST(NameCheck, NamesWhatHasMatchedNothing) {
   EXPECT_TRUE(testing::HasParts(missing({}, "blog"), {"blog"}));
 }
 
-TEST(Selector, ANamespaceHasNoObjectThatOnlySharesItsName) {
+TEST(Selector, ANamespaceExcludesObjectsThatOnlyShareItsName) {
   const Selector shop{.namespaces = {"shop"}};
   EXPECT_TRUE(shop.Matches("/registry/namespaces/shop"));
   EXPECT_TRUE(shop.Matches("/registry/example.com/widgets/shop/w"));
