@@ -24,7 +24,7 @@ std::optional<Claim::Kind> KindOfClaim(const Record& record) {
   const std::string_view name = record.key.substr(FolderOfClaim(record.key).size());
   if (record.is_tombstone || name.size() == record.key.size()) return std::nullopt;
   if (name == "leader") return Claim::Kind::kPatroniLeader;
-  // Patroni ends a request or the synchronous mode with an object that has no names.
+  // Patroni clears a failover request or synchronous mode by writing an empty JSON object.
   const bool has_names = record.value.find('"') != std::string_view::npos;
   if (name == "sync" && has_names) return Claim::Kind::kPatroniSync;
   if (name == "failover" && has_names) return Claim::Kind::kPatroniFailover;
@@ -34,7 +34,7 @@ std::optional<Claim::Kind> KindOfClaim(const Record& record) {
   return std::nullopt;
 }
 
-// Returns the scope of Patroni that the record proves, with its last slash, or nothing.
+// Returns the Patroni scope that the record identifies, with its trailing slash, or "".
 std::string_view ScopeOfPatroni(const Record& record) {
   constexpr std::string_view kMembers = "members/";
   constexpr std::size_t kSystemIdDigitsMin = 18;
@@ -54,17 +54,17 @@ std::string_view ScopeOfPatroni(const Record& record) {
 
 Result<std::vector<Claim>> FindClaims(const KeySpace& keys, std::int64_t revision,
                                       const std::stop_token& stop) {
-  std::map<std::string, Claim, std::less<>> alive;
+  std::map<std::string, Claim, std::less<>> live;
   std::set<std::string, std::less<>> scopes;
   const auto visit = [&](const Entry& entry) {
     const Record& record = entry.record;
     if (record.revision.main > revision) return false;
-    if (const auto old = alive.find(record.key); old != alive.end()) alive.erase(old);
+    if (const auto old = live.find(record.key); old != live.end()) live.erase(old);
     if (const std::optional<Claim::Kind> kind = KindOfClaim(record)) {
-      alive.emplace(record.key, Claim{.kind = *kind,
-                                      .key = std::string(record.key),
-                                      .value = std::string(record.value),
-                                      .mod_revision = record.revision.main});
+      live.emplace(record.key, Claim{.kind = *kind,
+                                     .key = std::string(record.key),
+                                     .value = std::string(record.value),
+                                     .mod_revision = record.revision.main});
     }
     if (const std::string_view scope = ScopeOfPatroni(record); !scope.empty()) {
       scopes.emplace(scope);
@@ -73,8 +73,8 @@ Result<std::vector<Claim>> FindClaims(const KeySpace& keys, std::int64_t revisio
   };
   WARDEN_RETURN_IF_ERROR(keys.ForEach(visit, stop));
   std::vector<Claim> claims;
-  for (auto& [key, claim] : alive) {
-    // Patroni writes only text, and a plan can name only text.
+  for (auto& [key, claim] : live) {
+    // Patroni writes only text, and a restore plan can store only text.
     const bool is_of_patroni = scopes.contains(FolderOfClaim(key)) && ToValidUtf8(key) == key;
     if (is_of_patroni || claim.kind == Claim::Kind::kLock) claims.push_back(std::move(claim));
   }

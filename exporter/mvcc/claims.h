@@ -1,5 +1,5 @@
-// Recognizes the keys with which clients of etcd decide who may act: locks and the keys of leaders.
-// The names and values decide, because every installation can choose its own prefix.
+// Recognizes the keys that etcd's clients use for coordination ("claims"): locks and leader keys.
+// It goes by names and values, because every installation can choose its own prefix.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ struct Claim {
     kPatroniLeader,    // SCOPE/leader names the primary.
     kPatroniSync,      // SCOPE/sync names the only nodes that may become the primary.
     kPatroniFailover,  // SCOPE/failover names the node that an operator has chosen.
-    kLock,             // A mutex or an election of etcd's package concurrency has this key.
+    kLock,             // The key of a mutex or election in etcd's concurrency package.
   };
   Kind kind = Kind::kLock;
   std::string key = {};
@@ -26,15 +26,15 @@ struct Claim {
   std::int64_t mod_revision = 0;
 };
 
-// Returns the claims that are alive at the revision, those of Patroni first, each part in the order
-// of the keys. A scope of Patroni has the key `initialize` with the number of a PostgreSQL, or a
-// member with a `conn_url`. The name of a lock ends with the id of its own lease. Reads the records
-// once, and fails as KeySpace::ForEach.
+// Returns the claims that are live at the revision: Patroni's first, then the locks, each sorted by
+// key. A Patroni scope is recognized by an `initialize` key with a PostgreSQL system ID, or by a
+// member with a `conn_url`. A lock's key ends with its own lease ID. Reads the records once, and
+// fails like KeySpace::ForEach.
 Result<std::vector<Claim>> FindClaims(const KeySpace& keys, std::int64_t revision,
                                       const std::stop_token& stop);
 
-// Returns the hash of the keys alive at `revision`, without the keys `deleted`, which are sorted. A
-// member that was restored with a raised revision has this hash, and adds the new record.
+// Returns the hash of the live keys at `revision`, except those in the sorted list `deleted`. A
+// member restored with a bumped revision has this hash, plus the record that the restore adds.
 Result<std::uint32_t> HashAliveWithout(const KeySpace& keys, std::int64_t revision,
                                        std::span<const std::string> deleted,
                                        const std::stop_token& stop);

@@ -5,7 +5,7 @@
 namespace warden::mvcc {
 namespace {
 
-// The evidence of the records that both copies have.
+// The result of comparing the records that were sampled in both copies.
 struct Overlap {
   std::optional<std::int64_t> first_difference;
   std::optional<std::int64_t> last_agreement;  // before the first difference
@@ -27,7 +27,7 @@ Overlap FindOverlap(const HistorySummary& one, const HistorySummary& other) {
   return overlap;
 }
 
-// 0: the copy has no sample of a record up to this revision.
+// Returns the newest sampled revision up to `until`, or 0 if there is none.
 std::int64_t NewestRecord(const HistorySummary& copy, std::int64_t until) {
   std::int64_t newest = 0;
   for (const RecordDigest& record : copy.samples.records) {
@@ -65,11 +65,11 @@ bool IsSkipped(const HistorySummary& whole, const HistorySummary& part) {
          part.revision < whole.jump->to;
 }
 
-// Whether the newest record in the database of `part` is one of `whole`, too.
+// Whether the newest record in the database of `part` is also in `whole`.
 bool HasNewestRecord(const HistorySummary& whole, const HistorySummary& part,
                      const Overlap& overlap) {
   if (!part.revision || part.revision > whole.revision) return false;
-  // A compaction removes the record of a deletion, also if it is the last one.
+  // A compaction removes the record of a deletion, even if it is the newest record.
   const bool is_compacted = part.compacted >= *part.revision;
   return overlap.last_agreement ==
          (is_compacted ? NewestRecord(part, *part.revision) : part.revision);
@@ -142,8 +142,8 @@ Answer Contains(const HistorySummary& whole, const HistorySummary& part) {
   if (const Answer by_log = ContainsLog(whole, part); by_log != Answer::kUnknown) return by_log;
   if (part.revision && part.reach() > whole.reach()) return Answer::kNo;
   if (part.log || !part.applied_index) return Answer::kUnknown;
-  // `whole` has compacted the last revision of a backup. An earlier record agrees, and the same
-  // leader has led both at that time.
+  // `whole` has compacted the last revision of a backup. An earlier record agrees, and both had the
+  // same leader at that time.
   const bool is_same_term = HasEntry(whole, part, *part.applied_index) == Answer::kYes;
   const bool is_compacted = whole.compacted >= part.revision;
   return overlap.last_agreement && is_compacted && is_same_term ? Answer::kYes : Answer::kUnknown;

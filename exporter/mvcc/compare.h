@@ -1,8 +1,8 @@
-// The one comparison of two copies of a cluster's data. Pure.
+// Compares the histories in two copies of a cluster's data. Pure.
 //
-// A revision or a cluster id does not say whose data a copy has: machines are set back and cloned,
-// and an empty cluster gets the old id again. So numbers can only refute that one copy contains
-// another. The proof is content: the records of a revision that both have, or the same log entry.
+// Revisions and cluster IDs do not identify a history: hosts are rolled back and cloned, and a
+// wiped cluster gets its old ID again. So these numbers can only rule out that one copy contains
+// another. Confirming it takes content: equal records at a shared revision, or the same log entry.
 #pragma once
 
 #include <cstdint>
@@ -16,14 +16,15 @@ namespace warden::mvcc {
 
 enum class Answer : std::uint8_t { kUnknown, kNo, kYes };
 
-// By the ids of the clusters, or else by the ids of their members.
+// Compares the cluster IDs or, if one is unknown, the member IDs.
 Answer IsSameCluster(const HistorySummary& one, const HistorySummary& other);
 
 // Whether the sampled records agree. kUnknown: no record was sampled in both copies.
 Answer HasSameRecords(const HistorySummary& one, const HistorySummary& other);
 
 // Why a copy cannot be the continuation of one that was seen earlier. It is cheap enough for a
-// scrape. Facts that a summary lacks are skipped, so kNotFound proves nothing: Contains does.
+// scrape. Facts that a summary lacks are skipped, so kNotFound is inconclusive; use Contains to be
+// sure.
 enum class Break : std::uint8_t {
   kNotFound,
   kOtherCluster,
@@ -46,11 +47,12 @@ bool RanDuring(const Lifetime& one, const Lifetime& other, Nanoseconds margin);
 
 // Whether `whole` has every write of `part` that a client can have seen acknowledged.
 Answer Contains(const HistorySummary& whole, const HistorySummary& part);
-// The same question, for the logs alone. With kYes, different records are damage of a database.
+// Like Contains, but for the raft logs alone. If it returns kYes and the records still differ, a
+// database is corrupt.
 Answer ContainsLog(const HistorySummary& whole, const HistorySummary& part);
 
-// Whether Contains answers kYes only because the last writes of `part` were never confirmed:
-// `whole` has committed others in their place. That proof fails if `whole` was set back.
+// Whether Contains returns kYes only because the last writes of `part` were never confirmed:
+// `whole` has committed others in their place. That conclusion is wrong if `whole` was rolled back.
 bool DropsUnconfirmed(const HistorySummary& whole, const HistorySummary& part);
 
 // The number of revisions and pending writes of `part` that `whole` certainly lacks. The revisions

@@ -1,8 +1,8 @@
-// The facts about the history in a copy of a cluster's data: the database and the log of a member,
-// a running member, a backup or the archive. compare.h relates two summaries.
+// Summarizes the history in a copy of a cluster's data: a member's database and WAL, a running
+// member, a backup or the archive. compare.h compares two summaries.
 //
-// A summary is small enough to travel between machines, because it has digests only at the
-// places where other copies end. The caller collects them in rounds: see FindSamplePoints.
+// A summary is small enough to send between hosts, because it has digests only at the places where
+// other copies end. The caller collects them in rounds: see FindSamplePoints.
 #pragma once
 
 #include <compare>
@@ -53,13 +53,13 @@ struct LogSummary {
   void ListFields(RecordFields& fields);
 };
 
-// A restore has begun the cluster at revision `to`, with the data of revision `from`.
+// A restore started the cluster at revision `to`, with the data of revision `from`.
 struct RevisionJump {
   std::optional<std::int64_t> from;
   std::int64_t to = 0;
 };
 
-// The state of the users and roles, whose changes make no revision of the keys.
+// The state of the users and roles, whose changes do not raise the key revision.
 struct AuthSummary {
   std::uint64_t revision = 0;
   bool is_enabled = false;  // switching it on does not raise the revision
@@ -96,10 +96,10 @@ struct HistorySummary {
   std::int64_t compacted = 0;
   std::optional<std::uint64_t> applied_index = {};
   std::optional<LogSummary> log = {};
-  std::optional<RevisionJump> jump = {};  // from the record of the restore; it does not travel
+  std::optional<RevisionJump> jump = {};  // from the record of the restore; not serialized
   Samples samples = {};
   std::optional<AuthSummary> auth = {};
-  bool has_v2_keys = false;  // its log or a .snap file has keys of the API v2
+  bool has_v2_keys = false;  // its log or a .snap file has v2 API keys
 
   std::int64_t pending() const { return log ? log->all.pending : 0; }
   // The highest revision that the copy can have with its log.

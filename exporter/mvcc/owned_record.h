@@ -1,4 +1,4 @@
-// A write of a key that outlives the file or the message from which it was read.
+// A Record that owns its key and value, so it can outlive the file or message that it came from.
 #pragma once
 
 #include <cstdint>
