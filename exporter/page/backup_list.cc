@@ -30,7 +30,7 @@ Html Options(std::initializer_list<std::pair<std::string_view, std::string_view>
 
 Html PinForms(const Cluster& cluster, const backup::Brief& backup, const Reader& reader) {
   const std::string id = cluster.name + "-" + backup.id;
-  const Html which = Hidden("cluster", cluster.name) + Hidden("backup", backup.id);
+  const Html backup_fields = Hidden("cluster", cluster.name) + Hidden("backup", backup.id);
   const Html reason =
       Tag("label", {{"for", "reason-" + id}}, "Reason") + Tag("input",
                                                               {{"id", "reason-" + id},
@@ -42,10 +42,10 @@ Html PinForms(const Cluster& cluster, const backup::Brief& backup, const Reader&
       Tag("label", {{"for", "for-" + id}}, "Duration") +
       Tag("select", {{"id", "for-" + id}, {"name", "for"}},
           Options({{"", "no expiry"}, {"7d", "a week"}, {"30d", "30 days"}, {"1y", "a year"}}));
-  Html forms = Form(kPin, which + Hidden("token", reader.pin_token) + Tag("div", reason) +
+  Html forms = Form(kPin, backup_fields + Hidden("token", reader.pin_token) + Tag("div", reason) +
                               Tag("div", duration) + Tag("button", {{"type", "submit"}}, "Pin"));
   if (backup.pinned(cluster.backups->at)) {
-    forms += Form(kUnpin, which + Hidden("token", reader.unpin_token) +
+    forms += Form(kUnpin, backup_fields + Hidden("token", reader.unpin_token) +
                               Tag("button", {{"type", "submit"}}, "Unpin"));
   }
   return Tag("div", {{"class", "forms"}}, forms);

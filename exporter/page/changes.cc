@@ -1,5 +1,5 @@
-// The changes and deletions of a cluster over time. Names of keys can be private, so only a user
-// who has logged in sees this part.
+// The changes and deletions of a cluster over time. Key names can be private, so only a user who
+// has logged in sees this part.
 #include <algorithm>
 #include <array>
 

@@ -1,3 +1,5 @@
+// The drills view: the last and the next drill, and the reports of recent ones.
+
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/page/sections.h"

@@ -22,7 +22,7 @@ constexpr std::size_t kEventsShown = 30;
 
 struct Chart {
   std::string_view title;
-  float least_top;  // the top of the scale is not below this value, so that noise stays flat
+  float scale_min;  // the top of the scale is not below this value, so that noise stays flat
   float (*value)(const Sample&);
   std::string (*format)(float);
 };
@@ -88,7 +88,7 @@ Html ChartsTable(const Cluster& cluster, WallTime now) {
   std::vector<float> tops;
   for (const Chart& chart : kCharts) {
     table.columns.push_back({chart.title});
-    float& top = tops.emplace_back(chart.least_top);
+    float& top = tops.emplace_back(chart.scale_min);
     for (const Member& member : cluster.members)
       top = std::fmax(top, FindHighest(chart, member.samples));
   }

@@ -1,4 +1,4 @@
-// Each incident as one story: its beginning, what followed, what etcd-warden did, and its end.
+// Shows each incident as a timeline: its start, later events, the backups taken, and its end.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -30,7 +30,7 @@ std::vector<std::pair<WallTime, Html>> ListSteps(const Cluster& cluster, const I
   return steps;
 }
 
-Html Story(const Cluster& cluster, const Incident& incident, WallTime now) {
+Html IncidentTimeline(const Cluster& cluster, const Incident& incident, WallTime now) {
   // The card at the top already describes an ongoing incident.
   Html html = Tag("p", Tag("b", "Ongoing") + ", started " + RelativeTime(incident.began, now));
   if (incident.ended) {
@@ -56,10 +56,10 @@ Html IncidentsPart(const Cluster& cluster, WallTime now) {
   std::size_t count = 0;
   for (auto each = cluster.incidents.rbegin(); each != cluster.incidents.rend(); ++each) {
     if (!each->ended) {
-      open += Story(cluster, *each, now);
+      open += IncidentTimeline(cluster, *each, now);
     } else if (count < kEndedShown) {
       ++count;
-      ended += Story(cluster, *each, now);
+      ended += IncidentTimeline(cluster, *each, now);
     }
   }
   if (cluster.incidents.empty()) return {};

@@ -1,3 +1,5 @@
+// The building blocks that all views share: panels, hints, commands and expandable lists.
+
 #include <utility>
 
 #include "exporter/base/deployment.h"

@@ -1,3 +1,5 @@
+// The checklist that shows whether a recovery would work.
+
 #include <array>
 
 #include "exporter/base/wording.h"

@@ -50,7 +50,7 @@ Html ViewContent(const Model& model, const Cluster* cluster, const Reader& reade
   } else {
     html = cluster->backups ? parts.content(*cluster, reader) : Panel({}, BackupsNotConfigured());
   }
-  // Alerts start jobs, and one that names no cluster belongs to none.
+  // Alerts start jobs, so they appear here. An alert may name no cluster, so all are listed.
   if (reader.view == View::kJobs) html += AlertsPart(model, reader.now);
   return html;
 }

@@ -33,7 +33,7 @@ inline std::string TextOf(const std::string& page, const std::string& element) {
   return line.empty() ? text : text + line + "\n";
 }
 
-// Every page must be sound, whatever is on it.
+// Renders a page and checks that its markup is well-formed and accessible.
 inline std::string SoundPage(const Model& model, const Reader& reader) {
   std::string page = Render(model, reader);
   const Markup markup = ReadMarkup(page);
