@@ -17,16 +17,16 @@
 namespace warden::remote {
 namespace {
 
-constexpr std::size_t kProgramBytesMax = 1UL << 30;
-constexpr Seconds kGreetingMax{60};
+constexpr std::size_t kBinaryBytesMax = 1UL << 30;
+constexpr Seconds kHandshakeTimeout{60};
 
 // The scripts are single lines without apostrophes, so that every login shell passes them on. They
-// never use exec: the kernel ends the first shell together with the command that has started it.
+// never use exec, because the kernel kills the first shell when its parent exits.
 constexpr const char* kAsRoot = R"sh(if [ "$(id -u)" = 0 ]; then sh -c "$0" sh "$@"; )sh"
                                 R"sh(else sudo -n sh -c "$0" sh "$@"; fi; exit $?)sh";
 constexpr const char* kRunOwn = R"sh(trap "" HUP PIPE; "$1" "$2"; exit $?)sh";
-// A disk can be full or forbid programs, so several places are tried. A copy for another processor
-// or other libraries gives way to the installed program.
+// A file system can be full or mounted noexec, so several directories are tried. If the copy cannot
+// run, as on another CPU architecture, the installed binary is used instead.
 constexpr const char* kRunOrCopy =
     R"sh(trap "" HUP PIPE; PATH=$PATH:/usr/local/bin:/usr/local/sbin:/usr/sbin:/sbin; )sh"
     R"sh(sum() { sha256sum 2>/dev/null <"$1" | cut -c1-64; }; )sh"
@@ -45,7 +45,7 @@ constexpr const char* kRunOrCopy =
     R"sh([ -z "$own" ] || "$program" version >/dev/null 2>&1 || program=$own; )sh"
     R"sh(fi; "$program" "$3"; exit $?)sh";
 
-// Another account would wait for the same machine in vain.
+// Retrying such a host with another account would only repeat the wait.
 constexpr ErrorReason kHostUnreachable{"host_unreachable"};
 
 }  // namespace
@@ -56,7 +56,7 @@ Result<OwnProgram> OwnProgram::Read(Files& files) {
   // nodes, because the chart installs the same files there.
   Files::Path path = GetVariable(kLauncherVariable);
   WARDEN_ASSIGN_OR_RETURN(std::string bytes,
-                          files.ReadAll(path.empty() ? kOwnFile : path, kProgramBytesMax));
+                          files.ReadAll(path.empty() ? kOwnFile : path, kBinaryBytesMax));
   if (path.empty()) {
     WARDEN_ASSIGN_OR_RETURN(path, files.ReadLink(kOwnFile));
   }
@@ -65,8 +65,8 @@ Result<OwnProgram> OwnProgram::Read(Files& files) {
   return OwnProgram{path.string(), std::move(bytes), FormatHex(digest.Digest())};
 }
 
-std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnProgram& program) {
-  if (ssh.target.empty()) return {"sh", "-c", kAsRoot, kRunOwn, program.path, kAgentCommand};
+std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnProgram& binary) {
+  if (ssh.target.empty()) return {"sh", "-c", kAsRoot, kRunOwn, binary.path, kAgentCommand};
   std::vector<std::string> argv = {"ssh",
                                    "-T",
                                    "-oBatchMode=yes",
@@ -78,30 +78,30 @@ std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnProgram& p
                                    "-oPermitLocalCommand=no"};
   if (!ssh.config_file.empty()) argv.insert(argv.end(), {"-F", ssh.config_file});
   argv.insert(argv.end(), {"--", ssh.target, "sh", "-c", ShellWord(kAsRoot), ShellWord(kRunOrCopy),
-                           program.sha256, std::to_string(program.bytes.size()), kAgentCommand});
+                           binary.sha256, std::to_string(binary.bytes.size()), kAgentCommand});
   return argv;
 }
 
 Result<std::unique_ptr<Connection>> Connection::Start(std::vector<std::string> command,
-                                                      Milliseconds patience,
-                                                      const OwnProgram& program) {
+                                                      Milliseconds timeout,
+                                                      const OwnProgram& binary) {
   if (command.front() == "ssh" && !FindProgram("ssh")) {
     return Status(Code::kNotFound, "ssh is not in PATH",
                   "install it. If the members are pods or containers, run `recover "
                   "statefulset/NAME` where kubectl works, or `recover` on their host");
   }
   WARDEN_ASSIGN_OR_RETURN(auto process, Coprocess::Start(std::move(command)));
-  auto connection = std::make_unique<Connection>(std::move(process), patience);
-  WARDEN_RETURN_IF_ERROR(connection->Greet(program));
+  auto connection = std::make_unique<Connection>(std::move(process), timeout);
+  WARDEN_RETURN_IF_ERROR(connection->Handshake(binary));
   return connection;
 }
 
 Result<std::unique_ptr<Connection>> Connection::Open(const SshOptions& ssh,
-                                                     const OwnProgram& program,
-                                                     Milliseconds patience) {
+                                                     const OwnProgram& binary,
+                                                     Milliseconds timeout) {
   const auto open = [&](std::vector<std::string> prefix) -> Result<std::unique_ptr<Connection>> {
-    std::ranges::move(AgentCommand(ssh, program), std::back_inserter(prefix));
-    return Start(std::move(prefix), patience, program);
+    std::ranges::move(AgentCommand(ssh, binary), std::back_inserter(prefix));
+    return Start(std::move(prefix), timeout, binary);
   };
   const std::optional<OperatorAccount> account =
       ssh.target.empty() ? std::nullopt : FindOperatorAccount();
@@ -116,12 +116,12 @@ Result<std::unique_ptr<Connection>> Connection::Open(const SshOptions& ssh,
           fmt::format("ssh as {}: {}; as root", account->name, as_operator.error().cause()));
 }
 
-Status Connection::Greet(const OwnProgram& program) {
-  Link early(process_->channel(), kGreetingMax);
-  Result<Message> greeting = early.Receive();
+Status Connection::Handshake(const OwnProgram& binary) {
+  Link handshake_link(process_->channel(), kHandshakeTimeout);
+  Result<Message> greeting = handshake_link.Receive();
   if (greeting.ok() && FindField(greeting->head, "needs_program") != nullptr) {
-    const Status sent = process_->channel().Write(program.bytes, kGreetingMax);
-    greeting = sent.ok() ? early.Receive() : Result<Message>(sent);
+    const Status sent = process_->channel().Write(binary.bytes, kHandshakeTimeout);
+    greeting = sent.ok() ? handshake_link.Receive() : Result<Message>(sent);
   }
   if (!greeting.ok()) return End(greeting.error());
   version_ = FindString(greeting->head, "version").value_or("");
@@ -147,10 +147,10 @@ Status Connection::End(const Status& failure) {
   heartbeats_.request_stop();
   const Result<Ended>& ended = process_->Finish();
   if (ended.status().code() == Code::kNotFound) return ended.error();
-  const bool has_words = ended.ok() && !Trim(ended->errors).empty();
-  if (!has_words) return failure.WithCode(Code::kUnavailable);
+  const bool has_error_output = ended.ok() && !Trim(ended->errors).empty();
+  if (!has_error_output) return failure.WithCode(Code::kUnavailable);
   std::vector<std::string_view> lines = Split(Trim(ended->errors), '\n');
-  // kubectl adds this line to the words of the program.
+  // kubectl adds this line to the agent's error output.
   if (lines.size() > 1 && lines.back().starts_with("command terminated with")) lines.pop_back();
   const std::string_view last = Trim(lines.back());
   ErrorReason reason;

@@ -1,7 +1,7 @@
-// Starts this program as root on a machine, through the system's ssh, and keeps the link to it.
+// Starts this binary as root on a host, through the system's ssh, and keeps the link to it.
 //
-// The only shell code is a fixed script with the digest and the size of the program. All names and
-// paths travel as messages afterwards.
+// The only shell code is a fixed script that takes the binary's digest and size. All names and
+// paths are sent later, as messages.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace warden::remote {
 // The hidden command that serves the link.
 inline constexpr const char* kAgentCommand = "remote-agent";
 
-// The file of the running program.
+// The running binary, for copying to other hosts.
 struct OwnProgram {
   std::string path;
   std::string bytes;
@@ -28,26 +28,26 @@ struct OwnProgram {
 };
 
 struct SshOptions {
-  std::string target;            // as ssh takes it; empty: this machine, without ssh
+  std::string target;            // as ssh takes it; empty: this host, without ssh
   std::string config_file = {};  // empty: ssh reads its usual files
 };
 
 // The command that starts the agent. Pure.
-std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnProgram& program);
+std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnProgram& binary);
 
 // For one thread at a time. The agent ends with the connection, but never within a step.
 class Connection {
  public:
-  // Copies the program if the machine has another one. The error has the words of ssh or sudo.
-  // Under sudo, ssh runs with the account of the operator, and else with that of root.
-  static Result<std::unique_ptr<Connection>> Open(const SshOptions& ssh, const OwnProgram& program,
-                                                  Milliseconds patience);
-  // The same for a command that starts an agent by itself, such as `kubectl exec`.
+  // Copies the binary unless the host has an identical one. Errors quote ssh or sudo. Under sudo,
+  // ssh runs as the operator first, and as root if that fails.
+  static Result<std::unique_ptr<Connection>> Open(const SshOptions& ssh, const OwnProgram& binary,
+                                                  Milliseconds timeout);
+  // The same for a command that starts an agent directly, such as `kubectl exec`.
   static Result<std::unique_ptr<Connection>> Start(std::vector<std::string> command,
-                                                   Milliseconds patience,
-                                                   const OwnProgram& program = {});
-  Connection(std::unique_ptr<Coprocess> process, Milliseconds patience)
-      : process_(std::move(process)), link_(process_->channel(), patience) {}
+                                                   Milliseconds timeout,
+                                                   const OwnProgram& binary = {});
+  Connection(std::unique_ptr<Coprocess> process, Milliseconds timeout)
+      : process_(std::move(process)), link_(process_->channel(), timeout) {}
 
   Link& link() { return link_; }
   // The version that the agent has announced.
@@ -58,7 +58,7 @@ class Connection {
   Status Explain(const Status& failure);
 
  private:
-  Status Greet(const OwnProgram& program);
+  Status Handshake(const OwnProgram& binary);
   Status End(const Status& failure);
 
   std::unique_ptr<Coprocess> process_;

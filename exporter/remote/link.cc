@@ -9,7 +9,7 @@
 namespace warden::remote {
 namespace {
 
-constexpr std::size_t kPieceBytes = 256UL << 10;
+constexpr std::size_t kChunkBytes = 256UL << 10;
 constexpr std::size_t kHeadBytesMax = 4UL << 20;
 constexpr const char* kInterruptField = "interrupt";
 
@@ -18,8 +18,8 @@ constexpr const char* kInterruptField = "interrupt";
 Status Link::Send(Json head, std::string_view payload) {
   if (!payload.empty()) head["bytes"] = payload.size();
   const MutexLock lock(sending_);
-  Status sent = channel_.Write(std::string(kMark) + DumpJson(head) + "\n", patience_);
-  if (sent.ok()) sent = channel_.Write(payload, patience_);
+  Status sent = channel_.Write(std::string(kMark) + DumpJson(head) + "\n", timeout_);
+  if (sent.ok()) sent = channel_.Write(payload, timeout_);
   if (!sent.ok()) is_broken_ = true;
   return sent;
 }
@@ -37,10 +37,10 @@ Status Link::SendInterrupt() {
 }
 
 // A timeout loses nothing, because the channel keeps an incomplete line.
-Result<ParsedJson> Link::ReadHead(Milliseconds patience) {
+Result<ParsedJson> Link::ReadHead(Milliseconds timeout) {
   if (polled_head_) return *std::exchange(polled_head_, std::nullopt);
   while (true) {
-    WARDEN_ASSIGN_OR_RETURN(const std::string line, channel_.ReadLine(kHeadBytesMax, patience));
+    WARDEN_ASSIGN_OR_RETURN(const std::string line, channel_.ReadLine(kHeadBytesMax, timeout));
     const std::size_t mark = line.find(kMark);
     if (mark == std::string::npos) continue;
     WARDEN_ASSIGN_OR_RETURN(ParsedJson head, ParseJson(line.substr(mark + kMark.size())));
@@ -60,10 +60,10 @@ void Link::Poll() {
 
 Result<Message> Link::ReadMessage() {
   const MutexLock lock(receiving_);
-  WARDEN_ASSIGN_OR_RETURN(ParsedJson head, ReadHead(patience_));
+  WARDEN_ASSIGN_OR_RETURN(ParsedJson head, ReadHead(timeout_));
   const auto size = static_cast<std::uint64_t>(FindInteger(head, "bytes").value_or(0));
-  if (size > kPieceBytes) return Status(Code::kDataLoss, "a message is too large");
-  WARDEN_ASSIGN_OR_RETURN(std::string payload, channel_.Read(size, patience_));
+  if (size > kChunkBytes) return Status(Code::kDataLoss, "a message is too large");
+  WARDEN_ASSIGN_OR_RETURN(std::string payload, channel_.Read(size, timeout_));
   return Message{.head = std::move(head), .payload = std::move(payload)};
 }
 
@@ -81,16 +81,16 @@ Result<Message> Link::Receive() {
   return Status(static_cast<Code>(code), *failure);
 }
 
-Status Link::SendFile(const ReadableFile& file, const std::function<void(std::size_t)>& on_piece) {
-  std::string piece(kPieceBytes, '\0');
+Status Link::SendFile(const ReadableFile& file, const std::function<void(std::size_t)>& on_chunk) {
+  std::string chunk(kChunkBytes, '\0');
   for (std::uint64_t offset = 0;;) {
     if (has_sent_interrupt_) return SendFailure({Code::kCancelled, "interrupted"});
-    const Result<std::size_t> count = file.ReadAt(offset, std::as_writable_bytes(std::span(piece)));
+    const Result<std::size_t> count = file.ReadAt(offset, std::as_writable_bytes(std::span(chunk)));
     if (!count.ok()) return SendFailure(count.error());
-    WARDEN_RETURN_IF_ERROR(Send({{"offset", offset}}, std::string_view(piece).substr(0, *count)));
+    WARDEN_RETURN_IF_ERROR(Send({{"offset", offset}}, std::string_view(chunk).substr(0, *count)));
     if (*count == 0) return {};
     offset += *count;
-    if (on_piece) on_piece(*count);
+    if (on_chunk) on_chunk(*count);
   }
 }
 
@@ -99,9 +99,9 @@ Status Link::ReceiveFile(Files& files, const Files::Path& path) {
   const auto file = files.Create(path);
   Status stored = removed.ok() ? file.status() : removed;
   while (true) {
-    WARDEN_ASSIGN_OR_RETURN(const Message piece, Receive());
-    if (piece.payload.empty()) break;
-    if (stored.ok()) stored = (*file)->Append(std::as_bytes(std::span(piece.payload)));
+    WARDEN_ASSIGN_OR_RETURN(const Message chunk, Receive());
+    if (chunk.payload.empty()) break;
+    if (stored.ok()) stored = (*file)->Append(std::as_bytes(std::span(chunk.payload)));
     if (stored.ok()) (*file)->StartWriteBack();
   }
   WARDEN_RETURN_IF_ERROR(stored);

@@ -1,6 +1,6 @@
-// The messages between a command and the etcd-warden that it has started on another machine. Each
-// is a marked line of JSON, which may announce bytes that follow it. Lines without the mark, such
-// as the greeting of a login script, are skipped.
+// The messages between a command and the etcd-warden that it has started on another host. Each is a
+// line of JSON after kMark, optionally followed by a binary payload. Lines without kMark, such as
+// the greeting of a login script, are skipped.
 #pragma once
 
 #include <atomic>
@@ -32,14 +32,14 @@ struct Message {
 // All threads may send, and one thread receives. Another one may call Poll().
 class Link {
  public:
-  // The channel outlives the link. `patience` limits each wait for the other side.
-  Link(Channel& channel, Milliseconds patience) : channel_(channel), patience_(patience) {}
+  // The channel outlives the link. `timeout` limits each wait for the other side.
+  Link(Channel& channel, Milliseconds timeout) : channel_(channel), timeout_(timeout) {}
 
   Status Send(Json head, std::string_view payload = {});
   Status SendHeartbeat() { return Send(Json::object()); }
   // Asks the other side to stop waiting. It also ends a SendFile() on this side.
   Status SendInterrupt();
-  // Skips heartbeats and interrupts. A message that has a failure becomes this failure.
+  // Skips heartbeats and interrupts. A failure message is returned as an error.
   Result<Message> Receive() WARDEN_EXCLUDES(receiving_);
   // Reads the heartbeats and interrupts that have arrived, and leaves all else to Receive().
   void Poll() WARDEN_EXCLUDES(receiving_);
@@ -47,20 +47,20 @@ class Link {
   std::stop_token interrupt() const { return interrupt_.get_token(); }
   Status SendFailure(const Status& failure);
 
-  // `on_piece` gets the size of each piece that was sent.
-  Status SendFile(const ReadableFile& file, const std::function<void(std::size_t)>& on_piece = {});
-  // Replaces the file. Reads all pieces even if they cannot be stored, so the link stays usable.
+  // `on_chunk` gets the size of each chunk that was sent.
+  Status SendFile(const ReadableFile& file, const std::function<void(std::size_t)>& on_chunk = {});
+  // Replaces the file. Reads all chunks even if they cannot be stored, so the link stays usable.
   Status ReceiveFile(Files& files, const Files::Path& path);
 
   // Whether a failure came from the channel and not from the other side.
   bool is_broken() const { return is_broken_; }
 
  private:
-  Result<ParsedJson> ReadHead(Milliseconds patience) WARDEN_REQUIRES(receiving_);
+  Result<ParsedJson> ReadHead(Milliseconds timeout) WARDEN_REQUIRES(receiving_);
   Result<Message> ReadMessage() WARDEN_EXCLUDES(receiving_);
 
   Channel& channel_;
-  const Milliseconds patience_;
+  const Milliseconds timeout_;
   Mutex sending_;
   Mutex receiving_;
   std::optional<Result<ParsedJson>> polled_head_ WARDEN_GUARDED_BY(receiving_);

@@ -15,7 +15,7 @@ namespace {
 constexpr std::array<std::string_view, 4> kVariables = {
     "SSH_AUTH_SOCK=", "KRB5CCNAME=", "HOME=", "PATH="};
 
-// sudo gives this program another environment, but has that of the operator itself.
+// sudo resets our environment, but the sudo process itself still has the operator's.
 void AddVariablesOfSudo(std::vector<std::string>& command) {
   std::ifstream environment("/proc/" + std::to_string(ParentProcessId()) + "/environ");
   for (std::string entry; std::getline(environment, entry, '\0');) {

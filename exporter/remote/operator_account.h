@@ -1,4 +1,4 @@
-// The account of the person who has typed `sudo etcd-warden`. OpenSSH takes the user, the keys, the
+// Finds the account of the user who ran `sudo etcd-warden`. OpenSSH takes the user, the keys, the
 // configuration and the known hosts from the account that runs it, and not from HOME.
 #pragma once
 
@@ -14,7 +14,7 @@ struct OperatorAccount {
   std::vector<std::string> command;
 };
 
-// nullopt: the program does not run under sudo, or the machine lacks setpriv.
+// Returns nullopt unless the process runs under sudo and setpriv is installed.
 std::optional<OperatorAccount> FindOperatorAccount();
 
 }  // namespace warden::remote
