@@ -1,4 +1,4 @@
-// The word of one voter about a snapshot.
+// Records whether each voting member's hash matches a snapshot.
 #pragma once
 
 #include <cstdint>
