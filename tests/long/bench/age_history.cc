@@ -1,11 +1,12 @@
-// Ages an installation with the writers of the product and a fast clock.
+// Builds an installation with a long history, using the real writers and a fast clock.
 //
 //   age_history CONFIG_FILE SNAPSHOT_CATALOGUE HOURS_OF_BACKUPS HOURS_OF_ARCHIVE [CHANGES_A_SECOND]
 //
-// The catalogue has one real backup. The installation gets hourly backups with copies, and an
-// archive with a change every second. Both end now. Only the bases of the first and of the last
-// hour have their own snapshot; the other backups are hard links. Prints the times of these two
-// bases. With more changes a second, the archive has those of a busy cluster, and is not copied.
+// SNAPSHOT_CATALOGUE is a backup directory with one real backup. The installation gets hourly
+// backups with copies, and an archive with a change every second. Both end now. Only the bases of
+// the first and of the last hour have their own snapshot; the other backups are hard links. Prints
+// the times of these two bases. With more changes a second, the archive has a busy cluster's
+// workload, and is not copied.
 //
 //   age_history CONFIG_FILE SNAPSHOT_CATALOGUE HOURS upload SECONDS_PER_SEGMENT
 //   age_history CONFIG_FILE SNAPSHOT_CATALOGUE HOURS scrub BYTES_PER_DAY
@@ -89,7 +90,7 @@ etcd::KeyEvent BusyChangeOf(std::int64_t revision) {
                         .bytes()};
 }
 
-// A node of Kubernetes renews its lease.
+// A Kubernetes node renews its lease.
 etcd::KeyEvent ChangeOf(std::int64_t revision) {
   std::minstd_rand random(static_cast<std::uint32_t>(revision));
   const std::string node = "node-" + std::to_string(revision % 10);
@@ -167,7 +168,7 @@ class Installation {
     archive::Recorder recorder(store_, clock_, {.segment_time = Seconds(0)});
     for (std::int64_t tick = 1; tick * step <= hours * kHour; ++tick) {
       WARDEN_RETURN_IF_ERROR(AddSegment(recorder, tick * step, ChangeOf(kFirstRevision + tick)));
-      board_.SetRecorded(recorder.recorded());
+      shared_status_.SetRecorded(recorder.recorded());
       const bool has_backup = tick * step % kHour == 0;
       if (has_backup) {
         WARDEN_RETURN_IF_ERROR(AddLocalBase(tick));
@@ -303,9 +304,9 @@ class Installation {
     WARDEN_RETURN_IF_ERROR(backup::WriteManifest(files_, directory(), backup));
     backup::Manifest copy = Dated(copy_, second);
     copy.stored->file.replace(0, copy.id.size(), copy.id);
-    const Files::Path there = destination().remote;
-    std::filesystem::create_hard_link(there / copy_.stored->file, there / copy.stored->file);
-    WARDEN_RETURN_IF_ERROR(backup::WriteManifest(files_, there, copy));
+    const Files::Path remote = destination().remote;
+    std::filesystem::create_hard_link(remote / copy_.stored->file, remote / copy.stored->file);
+    WARDEN_RETURN_IF_ERROR(backup::WriteManifest(files_, remote, copy));
     return copies_.Record(copy);
   }
 
@@ -334,12 +335,12 @@ class Installation {
     }));
     WARDEN_RETURN_IF_ERROR(recorder.End("the installation was aged"));
     WARDEN_RETURN_IF_ERROR(copier_.Look({}));
-    const archive::ArchiveDestination there(store_, directory(), destination(), {});
+    const archive::ArchiveDestination remote(store_, directory(), destination(), {});
     for (bool has_more = true; has_more;) {
       const archive::CheckOptions options{
           .suspects = std::vector<archive::Hole>(), .merges = true, .reads_bases = false};
       WARDEN_ASSIGN_OR_RETURN(const auto report,
-                              there.Check(copier_.state(), options, {SteadyTime::max()}));
+                              remote.Check(copier_.state(), options, {SteadyTime::max()}));
       has_more = report.has_more;
     }
     return {};
@@ -369,11 +370,11 @@ class Installation {
   offsite::DestinationStore copies_{files_, directory(), destination().name};
   const archive::ArchiveStore store_{files_, directory()};
   std::map<std::string, archive::SegmentFacts> facts_;
-  archive::StandingBoard board_;
+  archive::StandingBoard shared_status_;
   archive::SegmentCopier copier_{{{.clock = clock_, .log = *log_},
                                   cluster_.name,
                                   directory(),
-                                  board_,
+                                  shared_status_,
                                   [] { return DigestKeys(); },
                                   [] {}},
                                  store_,

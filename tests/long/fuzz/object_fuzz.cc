@@ -1,5 +1,5 @@
-// Hostile values of Kubernetes: as they are, as the content of a Pod, and as a configuration of
-// encryption. What is decoded can be hidden, cleaned, compared and printed.
+// Fuzzes the Kubernetes decoder with the input as a stored value, as the body of a Pod, and as an
+// EncryptionConfiguration. Whatever decodes is also redacted, cleaned, compared and printed.
 
 #include <cstddef>
 #include <cstdint>

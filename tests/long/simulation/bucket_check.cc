@@ -34,9 +34,9 @@ void BucketCheck::NoteRetirement(Replica& replica) {
     copy.uploader = nullptr;
     // Only a pin that has reached the bucket outlives its host.
     const auto local = backups.find(id);
-    if (local == backups.end() || !local->second.IsHeldBy("manual", clock_.Now())) continue;
-    for (const backup::Hold& hold : ledger.WithMarks(backup::Brief::Of(copy.manifest)).holds) {
-      if (hold.by == "manual") copy.pinned_until = hold.until.value_or(WallTime::max());
+    if (local == backups.end() || !local->second.IsPinnedBy("manual", clock_.Now())) continue;
+    for (const backup::Hold& pin : ledger.WithMarks(backup::Brief::Of(copy.manifest)).holds) {
+      if (pin.by == "manual") copy.pinned_until = pin.until.value_or(WallTime::max());
     }
   }
 }
@@ -65,7 +65,7 @@ Ids BucketCheck::FindNeededByReplicas() const {
   Ids needed;
   for (const auto& replica : replicas_) {
     for (const auto& [id, stored] : replica->inventory.Scan()) {
-      if (stored.local_bytes == 0 || stored.IsHeldBy("", clock_.Now())) needed.insert(id);
+      if (stored.local_bytes == 0 || stored.IsPinnedBy("", clock_.Now())) needed.insert(id);
     }
   }
   return needed;
@@ -95,7 +95,7 @@ void BucketCheck::CheckDeletion(const std::string& name) {
 void BucketCheck::AfterCopying(Replica& replica) {
   LearnCopies();
   const offsite::DestinationStore store(replica.host.disk(), replica.host.directory(), "far");
-  for (const auto& [id, fault] : store.ReadLedger().lost) {
+  for (const auto& [id, damage] : store.ReadLedger().lost) {
     report_.Require(damaged_.contains(id), "a pruned copy is not reported as lost", id);
   }
 }

@@ -1,5 +1,5 @@
-// What replicas that share a bucket owe each other. It reads their disks and the bucket's
-// manifests, but not the records that they exchange.
+// Checks that replicas which share a bucket do not delete each other's needed copies. It reads
+// their disks and the bucket's manifests, but not the records that they exchange.
 #pragma once
 
 #include <map>
@@ -39,7 +39,7 @@ class BucketCheck {
   const Clock& clock_;
   Report& report_;
   std::map<std::string, Copy> copies_;  // including those that are gone
-  Ids damaged_;                         // at any time
+  Ids damaged_;                         // the copies that were ever damaged
 };
 
 }  // namespace warden::simulation

@@ -193,13 +193,13 @@ void Cluster::PublishHashes(const std::string& database) {
   for (std::uint32_t member = 1; member <= 3; ++member) {
     const bool differs = corruption_ == Corruption::kAllMembersDiffer ||
                          (corruption_ == Corruption::kOneMemberDiffers && member == 3);
-    const etcd::KvHash answer{.cluster_id = id_,
-                              .member_id = testing::kMemberIds.at(member),
-                              .hash = (hash.ok() ? *hash : 0) + (differs ? member : 0),
-                              .compact_revision = compacted,
-                              .revision = revision_,
-                              .current_revision = revision_};
-    client_->SetHash(testing::HostOf(static_cast<int>(member)) + ":2379", {.value = answer});
+    const etcd::KvHash response{.cluster_id = id_,
+                                .member_id = testing::kMemberIds.at(member),
+                                .hash = (hash.ok() ? *hash : 0) + (differs ? member : 0),
+                                .compact_revision = compacted,
+                                .revision = revision_,
+                                .current_revision = revision_};
+    client_->SetHash(testing::HostOf(static_cast<int>(member)) + ":2379", {.value = response});
   }
 }
 

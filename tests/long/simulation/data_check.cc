@@ -7,26 +7,26 @@
 namespace warden::simulation {
 
 void DataCheck::NoteWipe() {
-  before_wipe_ = {newest_state_, scene_.cluster.state()};
+  before_wipe_ = {newest_state_, context_.cluster.state()};
   unnoticed_.reset();
 }
 
 void DataCheck::NoteRestore() {
   unnoticed_.reset();
   // The next start can still complete a later backup that a crash has interrupted.
-  StateRange range{newest_state_, scene_.cluster.state()};
+  StateRange range{newest_state_, context_.cluster.state()};
   // If the clock went back and the cluster was wiped, neither dates nor revisions tell which backup
   // was the last. The one with the highest revision must stay then.
   const StoredBackup* latest = nullptr;
   const StoredBackup* highest = nullptr;
-  for (const auto& [id, stored] : scene_.inventory.Scan()) {
-    if (stored.manifest.cluster_id != scene_.cluster.id() || !stored.is_good()) continue;
+  for (const auto& [id, stored] : context_.inventory.Scan()) {
+    if (stored.manifest.cluster_id != context_.cluster.id() || !stored.is_good()) continue;
     latest = &stored;
     if (highest == nullptr || stored.manifest.revision >= highest->manifest.revision)
       highest = &stored;
   }
   if (highest != nullptr && latest->state < newest_state_ && highest->state < newest_state_) {
-    scene_.report.Count("limit: the last backup before a restore is ambiguous");
+    context_.report.Count("limit: the last backup before a restore is ambiguous");
     range.first = highest->state;
   }
   before_restores_.push_back(range);
@@ -36,19 +36,19 @@ void DataCheck::NoteRestore() {
 
 void DataCheck::NoteMassDeletion() {
   troubles_.NoteMassDeletion();
-  if (!scene_.host.config().archive) return;  // its `mass_deletion` setting defines one
-  unnoticed_ = {.before = {newest_state_, scene_.cluster.state()},
+  if (!context_.host.config().archive) return;  // its `mass_deletion` setting defines one
+  unnoticed_ = {.before = {newest_state_, context_.cluster.state()},
                 .keys_backed_up = newest_keys_,
-                .revision = scene_.cluster.revision() + 1,
-                .at = scene_.clock.Steady(),
-                .daemon_starts = scene_.host.starts()};
+                .revision = context_.cluster.revision() + 1,
+                .at = context_.clock.Steady(),
+                .daemon_starts = context_.host.starts()};
 }
 
 void DataCheck::NoticeDeletion(std::string_view how) {
-  scene_.report.Count(fmt::format("event: mass deletion that {}", how));
+  context_.report.Count(fmt::format("event: mass deletion that {}", how));
   troubles_.Begin("a mass deletion", unnoticed_->at);
   StateRange range = unnoticed_->before;
-  range.until = scene_.clock.Now() - (scene_.clock.Steady() - unnoticed_->at) +
+  range.until = context_.clock.Now() - (context_.clock.Steady() - unnoticed_->at) +
                 std::chrono::days(7) - std::chrono::minutes(10);
   before_deletions_.push_back(range);
   unnoticed_.reset();
@@ -64,7 +64,7 @@ void DataCheck::NoteNewBackup(const StoredBackup& stored) {
   if (!unnoticed_ || stored.state <= unnoticed_->before.last) return;
   const std::size_t had = unnoticed_->keys_backed_up;
   const std::size_t drop = had - std::min(had, stored.keys);
-  if (drop < scene_.host.config().archive->mass_deletion || 10 * drop < had) {
+  if (drop < context_.host.config().archive->mass_deletion || 10 * drop < had) {
     return unnoticed_.reset();
   }
   NoticeDeletion("only the backups show");
@@ -85,30 +85,30 @@ void DataCheck::RequireState(const StoredBackups& backups, const StateRange& ran
     return !each.second.is_quarantined() && range.first <= each.second.state &&
            each.second.state <= range.last;
   });
-  scene_.report.Require(is_kept || range.first == 0, rule, std::to_string(range.first));
+  context_.report.Require(is_kept || range.first == 0, rule, std::to_string(range.first));
 }
 
 void DataCheck::CheckBackups(Task task) {
-  Report& report = scene_.report;
-  const config::RetentionConfig& retention = *scene_.host.config().retention;
-  const WallTime now = scene_.clock.Now();
-  const StoredBackups& backups = scene_.inventory.Scan();
-  // The keeper has had its turn since the deletion reached the archive. A chain begins with a
+  Report& report = context_.report;
+  const config::RetentionConfig& retention = *context_.host.config().retention;
+  const WallTime now = context_.clock.Now();
+  const StoredBackups& backups = context_.inventory.Scan();
+  // Archive maintenance has run since the deletion reached the archive. A chain begins with a
   // revision that was written before it, so that one does not count.
-  if (const archive::Recorded archived = scene_.host.archived();
+  if (const archive::Recorded archived = context_.host.archived();
       unnoticed_ && task == Task::kKeepArchive &&
-      unnoticed_->daemon_starts == scene_.host.starts() &&
+      unnoticed_->daemon_starts == context_.host.starts() &&
       archived.after + 1 < unnoticed_->revision && unnoticed_->revision <= archived.received) {
     NoticeDeletion("the archive sees");
   }
   for (const auto& [id, stored] : backups) {
     report.Require(stored.restores || destroyed_.contains(id), "every listed backup restores", id);
     if (listed_.insert(id).second) NoteNewBackup(stored);
-    // Without the new setting, an alert's pin is as binding as it was in earlier versions.
+    // Without keep_incidents, an alert's pin is as binding as any other.
     if (retention.keep_incidents > 0) continue;
-    for (const backup::Hold& hold : stored.manifest.holds) {
-      if (hold.by != "webhook" && !hold.by.starts_with("alert")) continue;
-      pins_[id] = std::max(pins_[id], hold.until.value_or(WallTime::max()));
+    for (const backup::Hold& alert_pin : stored.manifest.holds) {
+      if (alert_pin.by != "webhook" && !alert_pin.by.starts_with("alert")) continue;
+      pins_[id] = std::max(pins_[id], alert_pin.until.value_or(WallTime::max()));
     }
   }
 
@@ -141,75 +141,77 @@ void DataCheck::CheckBackups(Task task) {
 }
 
 void DataCheck::CheckNewBackup() {
-  const std::vector<std::string>& ids = scene_.host.last_job().backup_ids;
+  const std::vector<std::string>& ids = context_.host.last_job().backup_ids;
   if (ids.empty()) return;
-  if (scene_.host.has_last_job_succeeded()) base_revision_ = scene_.cluster.revision();
-  const StoredBackups& backups = scene_.inventory.Scan();
+  if (context_.host.has_last_job_succeeded()) base_revision_ = context_.cluster.revision();
+  const StoredBackups& backups = context_.inventory.Scan();
   const bool is_ready = std::ranges::any_of(ids, [&](const std::string& id) {
     const auto found = backups.find(id);
     // A quarantined snapshot is compressed right away.
     return found != backups.end() && (found->second.is_plain || !found->second.is_good()) &&
-           found->second.state == scene_.cluster.state();
+           found->second.state == context_.cluster.state();
   });
-  scene_.report.Require(is_ready, "a new backup is a plain file with the current keys", ids.back());
-  const Corruption corruption = scene_.cluster.corruption();
+  context_.report.Require(is_ready, "a new backup is a plain file with the current keys",
+                          ids.back());
+  const Corruption corruption = context_.cluster.corruption();
   const bool is_trusted =
       corruption == Corruption::kNone || corruption == Corruption::kOneMemberDiffers;
-  scene_.report.Require(scene_.host.has_last_job_succeeded() == is_trusted,
-                        "only the snapshots of a corrupt cluster are quarantined", ids.back());
+  context_.report.Require(context_.host.has_last_job_succeeded() == is_trusted,
+                          "only the snapshots of a corrupt cluster are quarantined", ids.back());
 }
 
 void DataCheck::CheckCopyDeletion(const std::string& name) {
   const std::string id = name.substr(0, name.find('.'));
-  if (!scene_.bucket.HasIntactCopy(id)) return;
-  Report& report = scene_.report;
+  if (!context_.bucket.HasIntactCopy(id)) return;
+  Report& report = context_.report;
   report.Count("backup: copy pruned", id);
-  report.Require(!scene_.IsLossOnRecord(), "no copy is deleted while data loss is on record", id);
+  report.Require(!context_.IsLossOnRecord(), "no copy is deleted while data loss is on record", id);
   const auto pin = pins_.find(id);
-  report.Require(pin == pins_.end() || pin->second <= scene_.clock.Now(), "a pinned copy stays",
+  report.Require(pin == pins_.end() || pin->second <= context_.clock.Now(), "a pinned copy stays",
                  id);
-  const bool has_newer = std::ranges::any_of(scene_.bucket.objects(), [&](const auto& object) {
+  const bool has_newer = std::ranges::any_of(context_.bucket.objects(), [&](const auto& object) {
     const std::string other = object.first.substr(0, object.first.find('.'));
-    const Bucket::Object* copy = scene_.bucket.FindCopy(other);
+    const Bucket::Object* copy = context_.bucket.FindCopy(other);
     return other > id && copy != nullptr && !copy->is_truncated;
   });
   report.Require(has_newer, "the newest complete copy stays", id);
 }
 
 void DataCheck::CheckArchive(bool restores) {
-  const config::BackupConfig& config = scene_.host.config();
+  const config::BackupConfig& config = context_.host.config();
   if (!config.archive) return;
-  const SteadyTime now = scene_.clock.Steady();
+  const SteadyTime now = context_.clock.Steady();
   std::erase_if(archived_, [&](const ArchivedRevision& each) {
     return now - each.at >= config.archive->keep_within;
   });
-  const archive::Recorded recorded = scene_.host.archived();
+  const archive::Recorded recorded = context_.host.archived();
   const bool follows_a_backup =
       recorded.after < base_revision_ && base_revision_ < recorded.revision;
-  if (follows_a_backup && recorded.revision == scene_.cluster.revision()) {
+  if (follows_a_backup && recorded.revision == context_.cluster.revision()) {
     archived_.push_back({recorded.revision, now});
   }
   if (!restores || archived_.empty()) return;
 
   // The oldest one is the first to be lost.
   const std::int64_t revision = archived_.front().revision;
-  scene_.report.Count("check: point-in-time recovery", std::to_string(revision));
-  scene_.host.disk().AsOperator([&] {
-    const Result<std::string> snapshot = scene_.host.RestoreRevision(revision);
+  context_.report.Count("check: point-in-time recovery", std::to_string(revision));
+  context_.host.disk().AsOperator([&] {
+    const Result<std::string> snapshot = context_.host.RestoreRevision(revision);
     const std::optional<Keys> keys = snapshot.ok() ? ReadKeys(*snapshot) : std::nullopt;
-    scene_.report.Require(keys && scene_.cluster.FindState(scene_.cluster.id(), revision, *keys),
-                          "every revision in the archive window restores",
-                          fmt::format("{}: {}", revision, snapshot.status().message()));
+    context_.report.Require(
+        keys && context_.cluster.FindState(context_.cluster.id(), revision, *keys),
+        "every revision in the archive window restores",
+        fmt::format("{}: {}", revision, snapshot.status().message()));
   });
 }
 
 void DataCheck::CheckBounds() {
-  if (scene_.IsLossOnRecord()) return;
-  Report& report = scene_.report;
+  if (context_.IsLossOnRecord()) return;
+  Report& report = context_.report;
   report.Count("check: bounds");
-  const config::RetentionConfig& retention = *scene_.host.config().retention;
-  const WallTime now = scene_.clock.Now();
-  const StoredBackups& backups = scene_.inventory.Scan();
+  const config::RetentionConfig& retention = *context_.host.config().retention;
+  const WallTime now = context_.clock.Now();
+  const StoredBackups& backups = context_.inventory.Scan();
   const Ids exempt = FindExemptFromSpace(backups, retention, now);
   Ids alert_jobs;
   Ids alert_pins;
@@ -217,8 +219,8 @@ void DataCheck::CheckBounds() {
   for (const auto& [id, stored] : backups) {
     const backup::Manifest& manifest = stored.manifest;
     if (manifest.created > now || !stored.is_good()) continue;
-    const bool is_base = stored.IsHeldBy("archive", now);
-    if (stored.IsHeldBy("alert", now) || stored.IsHeldBy("webhook", now)) {
+    const bool is_base = stored.IsPinnedBy("archive", now);
+    if (stored.IsPinnedBy("alert", now) || stored.IsPinnedBy("webhook", now)) {
       alert_pins.insert(manifest.job_id);
     } else if (!manifest.trigger.alertname.empty() && !is_base && !exempt.contains(id)) {
       alert_jobs.insert(manifest.job_id);
@@ -238,9 +240,9 @@ void DataCheck::CheckBounds() {
 
   // A backup has a snapshot and a manifest, and each copy has a cached manifest and a marker.
   std::size_t files = 0;
-  scene_.host.disk().Walk(scene_.host.directory(), [&](const auto&, const auto&) { ++files; });
+  context_.host.disk().Walk(context_.host.directory(), [&](const auto&, const auto&) { ++files; });
   constexpr std::size_t kOtherFilesMax = 100;
-  report.Require(files <= 2 * backups.size() + scene_.bucket.objects().size() + kOtherFilesMax,
+  report.Require(files <= 2 * backups.size() + context_.bucket.objects().size() + kOtherFilesMax,
                  "other files are bounded", std::to_string(files));
 }
 

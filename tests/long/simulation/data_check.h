@@ -14,7 +14,8 @@ namespace warden::simulation {
 
 class DataCheck {
  public:
-  DataCheck(const Scene& scene, Troubles& troubles) : scene_(scene), troubles_(troubles) {}
+  DataCheck(const HostContext& context, Troubles& troubles)
+      : context_(context), troubles_(troubles) {}
 
   void NotePin(const std::string& id, WallTime until) { pins_[id] = until; }
   void NoteUnpin(const std::string& id) { pins_.erase(id); }
@@ -61,14 +62,14 @@ class DataCheck {
   void RequireState(const StoredBackups& backups, const StateRange& range,
                     std::string_view rule) const;
 
-  const Scene scene_;
+  const HostContext context_;
   Troubles& troubles_;
-  Ids listed_;  // at any time
+  Ids listed_;  // every backup that was ever listed
   Ids seen_;    // the good snapshots among them
   Ids destroyed_;
   std::map<std::string, WallTime> pins_;
   std::map<std::string, WallTime> sources_;
-  StateNumber newest_state_ = 0;  // that was backed up
+  StateNumber newest_state_ = 0;  // the newest state that was backed up
   std::size_t newest_keys_ = 0;
   std::optional<UnnoticedDeletion> unnoticed_;
   StateRange before_wipe_;

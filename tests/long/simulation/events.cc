@@ -44,7 +44,7 @@ void Year::PlayEvent() {
                                                        &Year::PlanRestore,
                                                        &Year::RecoverRevision,
                                                        &Year::SnapshotFileSystem};
-  // Like cards, so that even a few years have every kind.
+  // Events are dealt from a shuffled deck, so that even a few years include every kind.
   if (deck_.empty()) dice_.Shuffle(deck_ = events);
   const auto event = deck_.back();
   deck_.pop_back();
@@ -198,7 +198,7 @@ void Year::Wipe() {
   }
   const bool is_revealed = IsLossOnRecord();
   for (const auto& replica : replicas_) {
-    if (replica->scene.IsLossOnRecord()) continue;
+    if (replica->context.IsLossOnRecord()) continue;
     // In the daemon, health::DataWatch writes this record after the next scrape.
     Operate(*replica, [&](Disk& disk, const Files::Path& directory) {
       const diagnosis::DataLoss loss{
@@ -281,19 +281,19 @@ void Year::Pin() {
   const std::string id = PickBackup();
   if (id.empty()) return;
   report_.Count("event: pin", id);
-  backup::Hold hold{.by = "manual", .since = clock_.Now(), .until = {}, .reason = {}};
-  if (dice_.OneIn(2)) hold.until = hold.since + days(dice_.Between(1, 90));
+  backup::Hold pin{.by = "manual", .since = clock_.Now(), .until = {}, .reason = {}};
+  if (dice_.OneIn(2)) pin.until = pin.since + days(dice_.Between(1, 90));
   Operate(*chosen_, [&](Disk& disk, const Files::Path& directory) {
-    return backup::Pin(disk, directory, id, hold).status();
+    return backup::Pin(disk, directory, id, pin).status();
   });
-  chosen_->data_check.NotePin(id, hold.until.value_or(WallTime::max()));
-  if (hold.until) return;
+  chosen_->data_check.NotePin(id, pin.until.value_or(WallTime::max()));
+  if (pin.until) return;
   After(dice_.Between(5, 40), [this, id, replica = chosen_] {
     const StoredBackups& backups = replica->inventory.Scan();
     if (!backups.contains(id)) return;
     // `backup unpin` removes every pin, and the operator does not want to lose these.
     for (const char* by : {"mass deletion", "archive, before", "assemble", "restore plan"}) {
-      if (backups.at(id).IsHeldBy(by, clock_.Now())) return;
+      if (backups.at(id).IsPinnedBy(by, clock_.Now())) return;
     }
     report_.Count("event: unpin", id);
     replica->data_check.NoteUnpin(id);

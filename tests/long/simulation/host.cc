@@ -46,11 +46,11 @@ class ObservedWindow final : public backup::ArchiveWindow {
 
 // Wired as in app/runtime.cc and archive/archiver.cc.
 struct Host::Daemon {
-  backup::Catalogue catalogue;
+  backup::Catalogue catalog;
   std::shared_ptr<backup::SummaryCache> summary;
   archive::ArchiveStore store;
   archive::Activity activity;
-  archive::StandingBoard board;
+  archive::StandingBoard shared_status;
   backup::Settings settings;
   std::optional<backup::Engine> engine;
   std::optional<offsite::DestinationCopier> copier;
@@ -59,7 +59,7 @@ struct Host::Daemon {
   std::shared_ptr<backup::ArchiveWindow> window;
 
   Daemon(backup::Catalogue opened, const config::BackupConfig& config, const Env& env)
-      : catalogue(std::move(opened)),
+      : catalog(std::move(opened)),
         summary(backup::SummaryCache::Of(env.files, config.directory)),
         store(env.files, config.directory, config.disk),
         activity({}, env.clock.Now()) {}
@@ -123,18 +123,18 @@ void Host::Enqueue(const backup::Trigger& trigger, const backup::Order& order) {
 }
 
 archive::Recorded Host::archived() const {
-  return daemon_ ? daemon_->board.Get().recorded : archive::Recorded();
+  return daemon_ ? daemon_->shared_status.Get().recorded : archive::Recorded();
 }
 
 void Host::Start() {
-  Result<backup::Catalogue> catalogue = backup::Catalogue::Open(disk_, directory(), env_.log);
-  if (!catalogue.ok()) {
-    return env_.log.Log(LogLevel::kError, "cannot start", {{"error", catalogue.error()}});
+  Result<backup::Catalogue> catalog = backup::Catalogue::Open(disk_, directory(), env_.log);
+  if (!catalog.ok()) {
+    return env_.log.Log(LogLevel::kError, "cannot start", {{"error", catalog.error()}});
   }
   ++starts_;
-  daemon_ = std::make_unique<Daemon>(*std::move(catalogue), config(), env_);
+  daemon_ = std::make_unique<Daemon>(*std::move(catalog), config(), env_);
   daemon_->engine.emplace(
-      config_.name, daemon_->catalogue,
+      config_.name, daemon_->catalog,
       backup::WorkerContext{env_, instruments_, Milliseconds(0), Milliseconds(0)},
       [] { return false; });
   backup::Settings& settings = daemon_->settings;
@@ -166,7 +166,7 @@ void Host::StartArchive() {
                                                      .cluster = config_.name,
                                                      .find_members = find_members,
                                                      .watcher = cluster_,
-                                                     .board = daemon_->board,
+                                                     .board = daemon_->shared_status,
                                                      .activity = &daemon_->activity},
                             daemon_->store, options);
 
@@ -183,7 +183,7 @@ void Host::StartArchive() {
           .env = env_,
           .cluster = config_.name,
           .catalogue = directory(),
-          .board = daemon_->board,
+          .board = daemon_->shared_status,
           .keep_within = config().archive->keep_within,
           .base_age_max = config().archive->keep_within / 4 * (config().lock ? 1 : 5),
           .ask_for_backup = ask_for_backup,
@@ -202,10 +202,10 @@ void Host::StartArchive() {
 void Host::Follow() {
   // The second round replaces a watch that has ended, or gives a new watch its first pulse.
   for (int round = 0; round < 2; ++round) {
-    archive::AskForPulse(cluster_, env_.clock, daemon_->board, {});
+    archive::AskForPulse(cluster_, env_.clock, daemon_->shared_status, {});
     const std::optional<Status> end = daemon_->follower->Follow({});
     if (!end) continue;
-    daemon_->board.SetFollowing(false, end->message());
+    daemon_->shared_status.SetFollowing(false, end->message());
     if (round == 0) env_.log.Log(LogLevel::kWarn, "archiving is interrupted", {{"error", *end}});
   }
 }

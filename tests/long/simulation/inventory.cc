@@ -34,9 +34,9 @@ std::map<std::string, BackupFiles> FindBackupFiles(const Disk& disk, const Files
 
 }  // namespace
 
-bool StoredBackup::IsHeldBy(std::string_view by, WallTime now) const {
-  return std::ranges::any_of(manifest.holds, [&](const backup::Hold& hold) {
-    return hold.by.starts_with(by) && (!hold.until || now < *hold.until);
+bool StoredBackup::IsPinnedBy(std::string_view by, WallTime now) const {
+  return std::ranges::any_of(manifest.holds, [&](const backup::Hold& pin) {
+    return pin.by.starts_with(by) && (!pin.until || now < *pin.until);
   });
 }
 

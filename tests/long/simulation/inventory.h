@@ -27,7 +27,7 @@ struct StoredBackup {
   bool is_quarantined() const { return !manifest.quarantined.empty(); }
   bool is_good() const { return restores && !is_quarantined(); }
   // Whether it has an active pin whose owner starts with `by`.
-  bool IsHeldBy(std::string_view by, WallTime now) const;
+  bool IsPinnedBy(std::string_view by, WallTime now) const;
 };
 using StoredBackups = std::map<std::string, StoredBackup>;  // by ID, so the oldest date is first
 

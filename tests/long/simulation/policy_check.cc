@@ -30,8 +30,8 @@ Bytes FindLargest(const StoredBackups& backups, const Ids& ids, WallTime created
 
 // Whether another good backup on this disk is newer or older by less than `distance`, or has the
 // same keys.
-bool HasTwin(const StoredBackups& backups, const Ids& among, const StoredBackup& one,
-             Nanoseconds distance) {
+bool HasNearDuplicate(const StoredBackups& backups, const Ids& among, const StoredBackup& one,
+                      Nanoseconds distance) {
   return std::ranges::any_of(among, [&](const std::string& id) {
     const StoredBackup& other = backups.at(id);
     if (&other == &one || !other.is_good() || other.local_bytes == 0) return false;
@@ -43,42 +43,45 @@ bool HasTwin(const StoredBackups& backups, const Ids& among, const StoredBackup&
 
 }  // namespace
 
-PolicyCheck::PolicyCheck(const Scene& scene, const Troubles& troubles)
-    : scene_(scene), troubles_(troubles), disk_(scene.host.disk()), config_(scene.host.config()) {}
+PolicyCheck::PolicyCheck(const HostContext& context, const Troubles& troubles)
+    : context_(context),
+      troubles_(troubles),
+      disk_(context.host.disk()),
+      config_(context.host.config()) {}
 
 void PolicyCheck::BeforeTask(Task task) {
   task_ = task;
-  task_started_ = scene_.clock.Now();
-  bucket_failures_ = scene_.bucket.failures();
+  task_started_ = context_.clock.Now();
+  bucket_failures_ = context_.bucket.failures();
   has_given_up_history_ = has_removed_ = false;
-  if (task == Task::kStart) trusted_offset_ = scene_.ClockOffset();
-  if (futile_at_ && disk_.available() > *futile_at_) futile_at_.reset();
+  if (task == Task::kStart) trusted_offset_ = context_.ClockOffset();
+  if (ineffective_at_ && disk_.available() > *ineffective_at_) ineffective_at_.reset();
 }
 
 void PolicyCheck::AfterTask(bool has_crashed) {
   // On a disk that is completely full, the record can only follow the deletion.
-  if (has_given_up_history_ && (!has_crashed || scene_.Room() > -kMargin)) {
+  if (has_given_up_history_ && (!has_crashed || context_.Room() > -kMargin)) {
     const auto record = backup::Thinning::Load(disk_, config_.directory);
-    scene_.report.Require(
+    context_.report.Require(
         record.ok() && std::max(record->backup_deleted, record->archive_shortened) >=
                            task_started_ - Milliseconds(1),
         "rule 5: giving up history raises the alert", "");
   }
   CheckSpread();
-  if (has_crashed) return futile_at_.reset();  // it had no time to see the effect
-  const bool has_succeeded = scene_.host.has_last_job_succeeded();
-  if (task_ == Task::kBackUp && has_succeeded) trusted_offset_ = scene_.ClockOffset();
+  if (has_crashed) return ineffective_at_.reset();  // it had no time to see the effect
+  const bool has_succeeded = context_.host.has_last_job_succeeded();
+  if (task_ == Task::kBackUp && has_succeeded) trusted_offset_ = context_.ClockOffset();
   if (task_ == Task::kMaintain && has_succeeded && !has_given_up_history_ && stalled_below_ &&
-      disk_.available() > *stalled_below_ + scene_.cluster.database_bytes()) {
+      disk_.available() > *stalled_below_ + context_.cluster.database_bytes()) {
     stalled_below_.reset();
   }
 }
 
 void PolicyCheck::CheckThinning(const std::string& id) {
-  Report& report = scene_.report;
-  const StoredBackups& backups = scene_.inventory.Scan();
+  Report& report = context_.report;
+  const StoredBackups& backups = context_.inventory.Scan();
   const StoredBackup& victim = backups.at(id);
-  report.Require(!futile_at_, "rule 5: it stops when deleting frees nothing", id);
+  report.Require(!ineffective_at_, "rule 5: it stops when deleting frees nothing", id);
   if (!victim.is_good()) {
     report.Count("room: quarantined snapshot deleted", id);
     const auto is_evidence = [&](const auto& each) {
@@ -88,32 +91,33 @@ void PolicyCheck::CheckThinning(const std::string& id) {
                           "rule 1: one quarantined snapshot stays as evidence", id);
   }
   report.Count("room: backup thinned out", id);
-  CheckSacrifice(id);
+  CheckDestructiveStep(id);
   const Ids retained = FindRetained(backups, *config_.retention, TrustedNow());
-  if (HasTwin(backups, retained, victim, std::chrono::hours(1))) {
+  if (HasNearDuplicate(backups, retained, victim, std::chrono::hours(1))) {
     report.Count("room: near-duplicate thinned out", id);
   } else {
     CheckNearDuplicatesAreGone(id);
   }
-  const bool has_copy = !config_.destinations.empty() && scene_.bucket.HasIntactCopy(id) &&
+  const bool has_copy = !config_.destinations.empty() && context_.bucket.HasIntactCopy(id) &&
                         disk_.Find(config_.directory / "copies/far" / (id + ".json")) != nullptr;
   report.Require(!has_copy, "rule 4: a backup with a copy is offloaded, not deleted", id);
   thinned_[id] = {victim, TrustedNow() - victim.manifest.created};
 }
 
 void PolicyCheck::CheckCut() {
-  scene_.report.Count("room: archive shortened");
-  scene_.report.Require(!futile_at_, "rule 5: it stops when deleting frees nothing", "the archive");
-  CheckSacrifice("the archive");
+  context_.report.Count("room: archive shortened");
+  context_.report.Require(!ineffective_at_, "rule 5: it stops when deleting frees nothing",
+                          "the archive");
+  CheckDestructiveStep("the archive");
   CheckNearDuplicatesAreGone("the archive");
 }
 
 void PolicyCheck::CheckOffload(const std::string& id) {
-  const Bucket& bucket = scene_.bucket;
-  scene_.report.Count("room: backup offloaded", id);
-  if (bucket.WasRenewed(id)) scene_.report.Count("room: copy replaced for the new key", id);
-  scene_.report.Require(bucket.is_reachable && scene_.inventory.CopyRestores(id),
-                        "rule 2: only a copy that restores with the current key counts", id);
+  const Bucket& bucket = context_.bucket;
+  context_.report.Count("room: backup offloaded", id);
+  if (bucket.WasRenewed(id)) context_.report.Count("room: copy replaced for the new key", id);
+  context_.report.Require(bucket.is_reachable && context_.inventory.CopyRestores(id),
+                          "rule 2: only a copy that restores with the current key counts", id);
 }
 
 void PolicyCheck::NoteRemoval(const std::string& id) {
@@ -122,22 +126,22 @@ void PolicyCheck::NoteRemoval(const std::string& id) {
       disk_.FreesSpace(config_.directory / (id + ".db.zst"))) {
     return;
   }
-  scene_.report.Count("room: a removal freed nothing", id);
+  context_.report.Count("room: a removal freed nothing", id);
   stalled_below_ = disk_.available();
   // These backups are so small that a rewritten manifest can pass for their space.
   if (has_given_up_history_ && !disk_.FreesSpace(config_.directory / (id + ".json"))) {
-    futile_at_ = disk_.available();
+    ineffective_at_ = disk_.available();
   }
 }
 
-void PolicyCheck::CheckSacrifice(const std::string& name) {
-  Report& report = scene_.report;
+void PolicyCheck::CheckDestructiveStep(const std::string& name) {
+  Report& report = context_.report;
   has_given_up_history_ = true;
   const std::string trouble = troubles_.FindCertain();
   report.Require(trouble.empty(), "rule 3: nothing good is given up during " + trouble, name);
-  report.Require(task_ != Task::kBackUp || scene_.cluster.revision() > 1,
+  report.Require(task_ != Task::kBackUp || context_.cluster.revision() > 1,
                  "rule 3: nothing good is given up for an empty cluster", name);
-  report.Require(scene_.bucket.failures() == bucket_failures_,
+  report.Require(context_.bucket.failures() == bucket_failures_,
                  "rule 4: nothing good is given up after a failed offload", name);
 
   const Options options = ListOptions();
@@ -151,22 +155,22 @@ void PolicyCheck::CheckSacrifice(const std::string& name) {
 }
 
 void PolicyCheck::CheckNearDuplicatesAreGone(const std::string& name) {
-  if (task_ == Task::kMaintain && !scene_.host.has_new_backup()) return;  // it may only cut
+  if (task_ == Task::kMaintain && !context_.host.has_new_backup()) return;  // it may only cut
   const WallTime now = TrustedNow();
-  const StoredBackups& backups = scene_.inventory.Scan();
+  const StoredBackups& backups = context_.inventory.Scan();
   const Ids retained = FindRetained(backups, *config_.retention, now);
   const Ids spread = FindAroundSpreadAges(backups, retained, now);
-  for (const std::string& id : ListOptions().only_here) {
+  for (const std::string& id : ListOptions().local_only) {
     const StoredBackup& stored = backups.at(id);
-    if (spread.contains(id) || stored.IsHeldBy("", now) || IsBase(id)) continue;
+    if (spread.contains(id) || stored.IsPinnedBy("", now) || IsBase(id)) continue;
     Ids next;  // a base does not count, because it may expire with its pin
     for (auto each = retained.upper_bound(id); each != retained.end() && next.empty(); ++each) {
       const StoredBackup& newer = backups.at(*each);
       if (!newer.manifest.is_assembled() && newer.manifest.created <= now) next.insert(*each);
     }
-    std::erase_if(next, [this](const std::string& twin) { return IsBase(twin); });
-    scene_.report.Require(
-        stored.manifest.is_assembled() || !HasTwin(backups, next, stored, Nanoseconds(0)),
+    std::erase_if(next, [this](const std::string& duplicate) { return IsBase(duplicate); });
+    context_.report.Require(
+        stored.manifest.is_assembled() || !HasNearDuplicate(backups, next, stored, Nanoseconds(0)),
         "rule 1: near-duplicates go first", fmt::format("{} for {}", name, id));
   }
 }
@@ -176,7 +180,7 @@ void PolicyCheck::CheckNearDuplicatesAreGone(const std::string& name) {
 void PolicyCheck::CheckSpread() {
   if (thinned_.empty()) return;
   const WallTime now = TrustedNow();
-  const StoredBackups& backups = scene_.inventory.Scan();
+  const StoredBackups& backups = context_.inventory.Scan();
   std::erase_if(thinned_, [&](const auto& each) { return backups.contains(each.first); });
   for (const std::chrono::days age : kSpreadAges) {
     const bool is_covered = std::ranges::any_of(backups, [&](const auto& each) {
@@ -188,24 +192,24 @@ void PolicyCheck::CheckSpread() {
     const Ids retained = FindRetained(all, *config_.retention, now);
     std::erase_if(thinned_, [&](const auto& each) { return !retained.contains(each.first); });
     for (const auto& [id, thinned] : thinned_) {
-      scene_.report.Require(thinned.age < age,
-                            fmt::format("rule 2: a {}-day-old backup restores", age.count()), id);
+      context_.report.Require(thinned.age < age,
+                              fmt::format("rule 2: a {}-day-old backup restores", age.count()), id);
     }
   }
 }
 
 void PolicyCheck::CheckRefusal(Bytes scratch_bytes) {
-  Report& report = scene_.report;
-  const StoredBackups& backups = scene_.inventory.Scan();
+  Report& report = context_.report;
+  const StoredBackups& backups = context_.inventory.Scan();
   const Options options = ListOptions();
   const WhenFull setting = config_.disk.when_full;
-  const Bytes missing = scene_.cluster.database_bytes() + kRecordBytes - scene_.Room();
+  const Bytes missing = context_.cluster.database_bytes() + kRecordBytes - context_.Room();
   CheckCompressed();
 
   Bytes removable = scratch_bytes;
-  if (scene_.IsLossOnRecord()) {
+  if (context_.IsLossOnRecord()) {
     report.Count("room: none, because data loss is on record");
-  } else if (scene_.cluster.revision() == 1) {
+  } else if (context_.cluster.revision() == 1) {
     report.Count("room: none, because the cluster was just wiped");
   } else if (disk_.has_snapshots() && !stalled_below_) {
     report.Count("room: none, because nothing frees space");
@@ -213,7 +217,7 @@ void PolicyCheck::CheckRefusal(Bytes scratch_bytes) {
     if (!disk_.has_snapshots()) removable += SumBytes(backups, options.expired);
     for (const std::string& id : options.copied) {
       const bool is_possible =
-          setting != WhenFull::kRefuse && scene_.bucket.is_reachable && !disk_.has_snapshots();
+          setting != WhenFull::kRefuse && context_.bucket.is_reachable && !disk_.has_snapshots();
       if (is_possible && !IsBase(id)) removable += backups.at(id).local_bytes;
     }
     if (setting == WhenFull::kThin && !stalled_below_) {
@@ -231,53 +235,53 @@ void PolicyCheck::CheckRefusal(Bytes scratch_bytes) {
   report.Require(removable < missing || is_near_miss,
                  "a backup is refused only if a rule demands it",
                  fmt::format("missing {}, removable {}: {}", missing, removable,
-                             Join(scene_.host.last_job().notes, "; ")));
+                             Join(context_.host.last_job().notes, "; ")));
 }
 
 void PolicyCheck::CheckCompressed() {
   if (!config_.disk.compress || disk_.has_snapshots()) return;
   const WallTime now = TrustedNow();
-  const StoredBackups& backups = scene_.inventory.Scan();
+  const StoredBackups& backups = context_.inventory.Scan();
   Ids plain;
   bool has_newest = false;
   for (auto each = backups.rbegin(); each != backups.rend(); ++each) {
     const auto& [id, stored] = *each;
     const bool is_snapshot = stored.is_good() && !stored.manifest.is_assembled();
-    if (is_snapshot && !stored.manifest.IsFromFuture(scene_.clock.Now()) &&
+    if (is_snapshot && !stored.manifest.IsFromFuture(context_.clock.Now()) &&
         !std::exchange(has_newest, true)) {
       continue;
     }
-    if (!stored.is_plain || stored.IsHeldBy("assemble", now)) continue;
-    if (stored.IsHeldBy("restore plan", now)) continue;
+    if (!stored.is_plain || stored.IsPinnedBy("assemble", now)) continue;
+    if (stored.IsPinnedBy("restore plan", now)) continue;
     const std::string& content = disk_.Find(config_.directory / (id + ".db"))->content;
     std::string buffer(ZSTD_compressBound(content.size()), '\0');
     const auto bytes = static_cast<Bytes>(
         ZSTD_compress(buffer.data(), buffer.size(), content.data(), content.size(), 1));
-    if (2 * bytes > scene_.Room()) return;  // the compressed file needs room too
+    if (2 * bytes > context_.Room()) return;  // the compressed file needs room too
     plain.insert(id);
   }
-  scene_.report.Require(plain.empty() || !has_newest, "rule 3: compression continues",
-                        plain.empty() ? "" : *plain.begin());
+  context_.report.Require(plain.empty() || !has_newest, "rule 3: compression continues",
+                          plain.empty() ? "" : *plain.begin());
 }
 
 std::string PolicyCheck::FindReasonNotToThin(const Options& options) const {
   if (std::string trouble = troubles_.FindPossible(TrustedNow()); !trouble.empty()) return trouble;
   if (stalled_below_) return "a deletion that freed nothing";
   const bool is_refused =
-      !options.uncertain.empty() || (!scene_.bucket.is_reachable && !options.copied.empty());
+      !options.uncertain.empty() || (!context_.bucket.is_reachable && !options.copied.empty());
   return is_refused ? "a refused offload" : "";
 }
 
 bool PolicyCheck::WasInterrupted() const {
-  return disk_.has_snapshots() || scene_.bucket.failures() != bucket_failures_ ||
+  return disk_.has_snapshots() || context_.bucket.failures() != bucket_failures_ ||
          !ListOptions().uncertain.empty();
 }
 
 Bytes PolicyCheck::SumThinnable(const Options& options) const {
-  const StoredBackups& backups = scene_.inventory.Scan();
-  Bytes bytes = SumBytes(backups, options.only_here);
+  const StoredBackups& backups = context_.inventory.Scan();
+  Bytes bytes = SumBytes(backups, options.local_only);
   for (const std::chrono::days age : kSpreadAges) {
-    bytes -= FindLargest(backups, options.only_here, TrustedNow() - age);
+    bytes -= FindLargest(backups, options.local_only, TrustedNow() - age);
   }
   bytes = std::max<Bytes>(bytes, 0);
   for (const std::string& id : options.copied) {
@@ -288,33 +292,33 @@ Bytes PolicyCheck::SumThinnable(const Options& options) const {
 
 PolicyCheck::Options PolicyCheck::ListOptions() const {
   const WallTime now = TrustedNow();
-  const StoredBackups& backups = scene_.inventory.Scan();
+  const StoredBackups& backups = context_.inventory.Scan();
   const Ids retained = FindRetained(backups, *config_.retention, now);
   const Ids exempt = FindExemptFromSpace(backups, *config_.retention, now);
   const Ids due = FindDueAtDestination();
   // A destination that has lost copies is not trusted with the spread.
-  const Ids stay_here = disk_.Find(config_.directory / "claims/far.lost") != nullptr
-                            ? FindAroundSpreadAges(backups, retained, now)
-                            : Ids();
+  const Ids stay_local = disk_.Find(config_.directory / "claims/far.lost") != nullptr
+                             ? FindAroundSpreadAges(backups, retained, now)
+                             : Ids();
   Options options;
   for (const auto& [id, stored] : backups) {
     if (exempt.contains(id) || stored.local_bytes == 0) continue;
     // A crash can leave a copy that the host does not know about yet.
     const bool is_known = disk_.Find(config_.directory / "copies/far" / (id + ".json")) != nullptr;
     // A copy for a lost key must be replaced first, which needs room.
-    const bool is_readable = scene_.bucket.HasReadableCopy(id) ||
-                             (scene_.bucket.HasIntactCopy(id) &&
-                              scene_.Room() > static_cast<Bytes>(stored.manifest.size_bytes) * 2);
+    const bool is_readable = context_.bucket.HasReadableCopy(id) ||
+                             (context_.bucket.HasIntactCopy(id) &&
+                              context_.Room() > static_cast<Bytes>(stored.manifest.size_bytes) * 2);
     if (!retained.contains(id)) {
       options.expired.insert(id);
     } else if (stored.is_quarantined()) {
       options.quarantined.insert(id);
-    } else if (is_known && is_readable && !config_.lock && !stay_here.contains(id)) {
+    } else if (is_known && is_readable && !config_.lock && !stay_local.contains(id)) {
       options.copied.insert(id);  // a replica must first tell the others
-    } else if (is_known || due.contains(id) || scene_.bucket.FindCopy(id) != nullptr) {
+    } else if (is_known || due.contains(id) || context_.bucket.FindCopy(id) != nullptr) {
       options.uncertain.insert(id);
     } else {
-      options.only_here.insert(id);
+      options.local_only.insert(id);
     }
   }
   return options;
@@ -322,22 +326,22 @@ PolicyCheck::Options PolicyCheck::ListOptions() const {
 
 Ids PolicyCheck::FindDueAtDestination() const {
   if (config_.destinations.empty()) return {};
-  StoredBackups good = scene_.inventory.Scan();
+  StoredBackups good = context_.inventory.Scan();
   // The copy of an offloaded backup counts toward no rule.
   std::erase_if(good, [](const auto& each) {
     return !each.second.is_good() || each.second.local_bytes == 0;
   });
-  return FindRetained(good, *config_.destinations.front().retention, scene_.clock.Now());
+  return FindRetained(good, *config_.destinations.front().retention, context_.clock.Now());
 }
 
 bool PolicyCheck::IsBase(const std::string& id) const {
-  return scene_.host.cut_bases().contains(id) ||
-         scene_.inventory.Scan().at(id).IsHeldBy("archive", TrustedNow());
+  return context_.host.cut_bases().contains(id) ||
+         context_.inventory.Scan().at(id).IsPinnedBy("archive", TrustedNow());
 }
 
 WallTime PolicyCheck::TrustedNow() const {
-  const Nanoseconds step = scene_.ClockOffset() - trusted_offset_;
-  return scene_.clock.Now() - std::max(Nanoseconds(0), step);
+  const Nanoseconds step = context_.ClockOffset() - trusted_offset_;
+  return context_.clock.Now() - std::max(Nanoseconds(0), step);
 }
 
 }  // namespace warden::simulation

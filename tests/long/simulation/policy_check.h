@@ -19,7 +19,7 @@ namespace warden::simulation {
 
 class PolicyCheck {
  public:
-  PolicyCheck(const Scene& scene, const Troubles& troubles);
+  PolicyCheck(const HostContext& context, const Troubles& troubles);
 
   void BeforeTask(Task task);
   void AfterTask(bool has_crashed);
@@ -45,7 +45,7 @@ class PolicyCheck {
     Ids quarantined;
     Ids copied;     // it can certainly be offloaded, once the archive does not need it
     Ids uncertain;  // it belongs at the destination, but the offload may be refused
-    Ids only_here;
+    Ids local_only;
   };
   struct ThinnedBackup {
     StoredBackup backup;
@@ -53,18 +53,18 @@ class PolicyCheck {
   };
 
   Options ListOptions() const;
-  void CheckSacrifice(const std::string& name);
+  void CheckDestructiveStep(const std::string& name);
   void CheckNearDuplicatesAreGone(const std::string& name);
   void CheckSpread();
   void CheckCompressed();
   std::string FindReasonNotToThin(const Options& options) const;
   Bytes SumThinnable(const Options& options) const;
-  Ids FindDueAtDestination() const;  // if in doubt, too many
+  Ids FindDueAtDestination() const;  // may include too many
   bool IsBase(const std::string& id) const;
   // A clock that has just jumped ahead is no reason to consider anything old.
   WallTime TrustedNow() const;
 
-  const Scene scene_;
+  const HostContext context_;
   const Troubles& troubles_;
   Disk& disk_;
   const config::BackupConfig& config_;
@@ -76,7 +76,7 @@ class PolicyCheck {
   bool has_removed_ = false;  // a backup's file, in this task
   std::map<std::string, ThinnedBackup> thinned_;
   // The free space when history was given up for nothing, until there is more than that.
-  std::optional<Bytes> futile_at_;
+  std::optional<Bytes> ineffective_at_;
   // With so much free space, the host must have noticed that deleting works again.
   std::optional<Bytes> stalled_below_;
 };

@@ -14,15 +14,15 @@ struct Replica {
           Report& report)
       : host(config, kCapacity, cluster, bucket, clock, report),
         inventory(host.disk(), host.directory(), bucket, cluster),
-        scene{host, inventory, cluster, bucket, clock, report} {}
+        context{host, inventory, cluster, bucket, clock, report} {}
 
   Host host;
   Inventory inventory;
-  const Scene scene;
-  Troubles troubles{scene};
-  PolicyCheck policy_check{scene, troubles};
-  SpaceCheck space_check{scene, policy_check};
-  DataCheck data_check{scene, troubles};
+  const HostContext context;
+  Troubles troubles{context};
+  PolicyCheck policy_check{context, troubles};
+  SpaceCheck space_check{context, policy_check};
+  DataCheck data_check{context, troubles};
 
   int number = 0;
   bool is_switched_off = false;

@@ -11,7 +11,7 @@ void Year::ReplaceHost() {
   ScheduledStep(std::chrono::hours(1));
 }
 
-// Long enough for the others to take it for retired, but not for them to forget it.
+// Long enough for the others to consider it retired, but not for them to forget it.
 void Year::SwitchHostOff() {
   report_.Count("replicas: a host was off for over a week");
   chosen_->host.Kill();

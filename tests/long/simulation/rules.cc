@@ -52,7 +52,7 @@ Ids FindRetained(const StoredBackups& backups, const config::RetentionConfig& re
   for (const auto& [id, stored] : backups) {
     const backup::Manifest& manifest = stored.manifest;
     const bool is_of_alert = !manifest.trigger.alertname.empty();
-    if (stored.IsHeldBy("", now) || manifest.created > now) {
+    if (stored.IsPinnedBy("", now) || manifest.created > now) {
       ids.insert(id);
     } else if (!is_of_alert || retention.keep_incidents == 0 || stored.is_quarantined()) {
       history.backups.push_back({.id = id,
@@ -79,7 +79,7 @@ Ids FindExemptFromSpace(const StoredBackups& backups, const config::RetentionCon
     const auto& [id, stored] = *each;
     for (const char* by : {"manual", "assemble", "mass deletion", "archive, before", "restore plan",
                            "backup adopt"}) {
-      if (stored.IsHeldBy(by, now)) ids.insert(id);
+      if (stored.IsPinnedBy(by, now)) ids.insert(id);
     }
     const backup::Manifest& manifest = stored.manifest;
     if (stored.is_quarantined()) continue;
@@ -102,7 +102,7 @@ Ids FindAroundSpreadAges(const StoredBackups& backups, const Ids& retained, Wall
       const StoredBackup& stored = backups.at(id);
       const backup::Manifest& manifest = stored.manifest;
       if (!stored.is_good() || stored.local_bytes == 0 || manifest.is_assembled()) continue;
-      if (stored.IsHeldBy("archive", now)) {
+      if (stored.IsPinnedBy("archive", now)) {
         ids.insert(id);  // it counts only if it outlasts its pin
       } else if (with_alerts || manifest.trigger.alertname.empty()) {
         by_date[manifest.created] = id;

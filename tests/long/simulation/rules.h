@@ -15,7 +15,7 @@ using Ids = std::set<std::string>;
 
 inline constexpr Bytes kCapacity = 2'000'000'000;
 // Bulk work starts only this far above the floor. That is more than all simulated backups together,
-// so the checks must hold it to this mark, and not only to the floor.
+// so the checks must enforce this margin, and not only the floor.
 inline constexpr Bytes kMargin = Bytes{16} << 20;
 
 // A backup of at least each of these ages must stay.

@@ -1,4 +1,4 @@
-// What the checks of one host look at.
+// The parts of the simulation that the checks of one host inspect.
 #pragma once
 
 #include "exporter/backup/loss_record.h"
@@ -11,7 +11,7 @@ namespace warden::simulation {
 // A snapshot's trailer, or the small records that are written between a decision and its effect.
 inline constexpr Bytes kRecordBytes = 1'024;
 
-struct Scene {
+struct HostContext {
   Host& host;
   Inventory& inventory;
   const Cluster& cluster;

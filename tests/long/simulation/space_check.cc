@@ -24,8 +24,11 @@ bool IsScratchFile(const Files::Path& path) {
 
 }  // namespace
 
-SpaceCheck::SpaceCheck(const Scene& scene, PolicyCheck& policy)
-    : scene_(scene), policy_(policy), disk_(scene.host.disk()), config_(scene.host.config()) {}
+SpaceCheck::SpaceCheck(const HostContext& context, PolicyCheck& policy)
+    : context_(context),
+      policy_(policy),
+      disk_(context.host.disk()),
+      config_(context.host.config()) {}
 
 void SpaceCheck::BeforeTask(Task task) {
   task_ = task;
@@ -34,36 +37,36 @@ void SpaceCheck::BeforeTask(Task task) {
 }
 
 void SpaceCheck::AfterTask() {
-  Report& report = scene_.report;
+  Report& report = context_.report;
   if (policy_.has_given_up_history() && !policy_.WasInterrupted()) {
     // Between jobs, the daemon knows the size of the database only from its newest backup, and that
     // size is also part of some floors.
-    const Bytes database = scene_.cluster.database_bytes();
+    const Bytes database = context_.cluster.database_bytes();
     const Bytes needed = task_ == Task::kBackUp ? database - 2 * kRecordBytes : -database;
-    report.Require(has_snapshot_begun_ || scene_.Room() + ScratchBytes() >= needed,
-                   "nothing is deleted unless it helps", fmt::format("room {}", scene_.Room()));
+    report.Require(has_snapshot_begun_ || context_.Room() + ScratchBytes() >= needed,
+                   "nothing is deleted unless it helps", fmt::format("room {}", context_.Room()));
   }
-  if (task_ == Task::kStart && !scene_.host.is_running()) {
-    report.Require(scene_.Room() < 0, "the daemon starts if there is space", "");
+  if (task_ == Task::kStart && !context_.host.is_running()) {
+    report.Require(context_.Room() < 0, "the daemon starts if there is space", "");
   }
   if (task_ != Task::kBackUp) return;
-  const backup::Job& job = scene_.host.last_job();
+  const backup::Job& job = context_.host.last_job();
   if (job.backup_ids.empty()) return CheckRefusal();
-  report.Count("backup: taken", fmt::format("room {}", scene_.Room()));
+  report.Count("backup: taken", fmt::format("room {}", context_.Room()));
 }
 
 void SpaceCheck::CheckWrite(const Files::Path& path, const Disk::File& file, Bytes added) {
   written_.insert(file.number);
   const auto require = [&](bool holds, std::string_view rule) {
     if (holds) return;
-    scene_.report.Require(false, rule,
-                          fmt::format("{} +{}, room {}", path.string(), added, scene_.Room()));
+    context_.report.Require(false, rule,
+                            fmt::format("{} +{}, room {}", path.string(), added, context_.Room()));
   };
-  const Bytes above_floor = scene_.Room() + kMargin;
+  const Bytes above_floor = context_.Room() + kMargin;
   require(above_floor < 0 || above_floor >= added, "no write crosses the floor");
   if (task_ == Task::kBackUp && path.native().ends_with(".db.partial")) {
     has_snapshot_begun_ = true;
-    return require(scene_.Room() - added >= -kRecordBytes,
+    return require(context_.Room() - added >= -kRecordBytes,
                    "a snapshot leaves the floor and its margin");
   }
   // The follower's other files replace its open segment, which frees space.
@@ -79,7 +82,7 @@ void SpaceCheck::CheckRemoval(const Files::Path& path) {
   const std::string name = path.filename();
   if (IsScratchFile(path)) {
     const bool is_leftover = !written_.contains(disk_.Find(path)->number);
-    if (is_leftover) scene_.report.Count("room: scratch file removed", name);
+    if (is_leftover) context_.report.Count("room: scratch file removed", name);
     return;
   }
   const std::string id = name.substr(0, name.find('.'));
@@ -91,17 +94,17 @@ void SpaceCheck::CheckRemoval(const Files::Path& path) {
 
 void SpaceCheck::CheckCut() {
   has_cut_archive_ = true;
-  CheckSacrifice(WhenFull::kThin, "the archive");
+  CheckDestructiveStep(WhenFull::kThin, "the archive");
   policy_.CheckCut();
 }
 
 void SpaceCheck::CheckBackupDeletion(const std::string& id) {
-  Report& report = scene_.report;
-  report.Require(!scene_.IsLossOnRecord(), "nothing is deleted while data loss is on record", id);
-  const StoredBackups& backups = scene_.inventory.Scan();
+  Report& report = context_.report;
+  report.Require(!context_.IsLossOnRecord(), "nothing is deleted while data loss is on record", id);
+  const StoredBackups& backups = context_.inventory.Scan();
   if (!backups.at(id).restores) return;  // its only copy was damaged
-  if (FindRetained(backups, *config_.retention, scene_.clock.Now()).contains(id)) {
-    CheckSacrifice(WhenFull::kThin, id);
+  if (FindRetained(backups, *config_.retention, context_.clock.Now()).contains(id)) {
+    CheckDestructiveStep(WhenFull::kThin, id);
     policy_.CheckThinning(id);
   } else {
     report.Count(has_snapshot_begun_ ? "backup: pruned" : "room: expired backup deleted", id);
@@ -110,27 +113,28 @@ void SpaceCheck::CheckBackupDeletion(const std::string& id) {
 }
 
 void SpaceCheck::CheckSnapshotRemoval(const std::string& id, bool is_plain) {
-  Report& report = scene_.report;
+  Report& report = context_.report;
   const Disk::File* other = disk_.Find(config_.directory / (id + (is_plain ? ".db.zst" : ".db")));
   if (other != nullptr) {
     report.Count("room: backup compressed", id);
     report.Require(config_.disk.compress, "nothing is renamed unless it is configured", id);
     return;
   }
-  CheckSacrifice(WhenFull::kOffload, id);
+  CheckDestructiveStep(WhenFull::kOffload, id);
   policy_.CheckOffload(id);
   policy_.NoteRemoval(id);
 }
 
-void SpaceCheck::CheckSacrifice(WhenFull needed, const std::string& name) {
-  Report& report = scene_.report;
-  const std::string detail = fmt::format("{}, room {}", name, scene_.Room());
+void SpaceCheck::CheckDestructiveStep(WhenFull needed, const std::string& name) {
+  Report& report = context_.report;
+  const std::string detail = fmt::format("{}, room {}", name, context_.Room());
   report.Require(config_.disk.when_full >= needed, "only what is configured is given up", detail);
-  report.Require(!scene_.IsLossOnRecord(), "nothing is deleted while data loss is on record", name);
-  report.Require(scene_.Room() + disk_.used() > 0, "nothing is deleted unless it helps", detail);
+  report.Require(!context_.IsLossOnRecord(), "nothing is deleted while data loss is on record",
+                 name);
+  report.Require(context_.Room() + disk_.used() > 0, "nothing is deleted unless it helps", detail);
 
-  Bytes database = scene_.cluster.database_bytes();
-  for (const auto& [id, stored] : scene_.inventory.Scan()) {
+  Bytes database = context_.cluster.database_bytes();
+  for (const auto& [id, stored] : context_.inventory.Scan()) {
     database = std::max(database, static_cast<Bytes>(stored.manifest.size_bytes));
   }
   const Bytes ample = FloorOf(config_.disk, database) + kMargin + 2 * database;
@@ -138,9 +142,9 @@ void SpaceCheck::CheckSacrifice(WhenFull needed, const std::string& name) {
 }
 
 void SpaceCheck::CheckRefusal() {
-  Report& report = scene_.report;
-  const backup::Job& job = scene_.host.last_job();
-  report.Count("backup: refused", fmt::format("room {}", scene_.Room()));
+  Report& report = context_.report;
+  const backup::Job& job = context_.host.last_job();
+  report.Count("backup: refused", fmt::format("room {}", context_.Room()));
   report.Require(job.state == backup::JobState::kFailed, "a refused backup is a failure", job.id);
   policy_.CheckRefusal(ScratchBytes());
 }

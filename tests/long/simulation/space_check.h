@@ -11,7 +11,7 @@ namespace warden::simulation {
 
 class SpaceCheck {
  public:
-  SpaceCheck(const Scene& scene, PolicyCheck& policy);
+  SpaceCheck(const HostContext& context, PolicyCheck& policy);
 
   void BeforeTask(Task task);
   void CheckWrite(const Files::Path& path, const Disk::File& file, Bytes added);
@@ -25,12 +25,12 @@ class SpaceCheck {
   void CheckBackupDeletion(const std::string& id);
   void CheckSnapshotRemoval(const std::string& id, bool is_plain);
   // For everything that is given up only for space.
-  void CheckSacrifice(config::WhenFull needed, const std::string& name);
+  void CheckDestructiveStep(config::WhenFull needed, const std::string& name);
   void CheckRefusal();
 
   Bytes ScratchBytes() const;
 
-  const Scene scene_;
+  const HostContext context_;
   PolicyCheck& policy_;
   Disk& disk_;
   const config::BackupConfig& config_;

@@ -29,7 +29,7 @@ void Year::CorruptCluster() {
 void Year::GrowOtherProgram() {
   report_.Count("event: another program grows slowly");
   const std::shared_ptr<Replica> replica = chosen_;
-  const Bytes room = replica->scene.Room() + replica->host.disk().used();
+  const Bytes room = replica->context.Room() + replica->host.disk().used();
   const hours pause(dice_.OneIn(2) ? 1 : 14);
   constexpr int kSteps = 5;
   for (int left = kSteps; left > 0; --left) {

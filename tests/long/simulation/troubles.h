@@ -1,5 +1,5 @@
-// The trouble of rule 3, as one host's operator has lived through it. It begins when the host has
-// had a chance to notice. The host may take a little longer to see that it is over.
+// Tracks the incidents on one host during which rule 3 of policy_check.h forbids thinning. One
+// begins when the host has had a chance to notice it. The host may notice its end a little late.
 #pragma once
 
 #include <optional>
@@ -12,11 +12,11 @@ namespace warden::simulation {
 
 class Troubles {
  public:
-  explicit Troubles(const Scene& scene) : scene_(scene) {}
+  explicit Troubles(const HostContext& context) : context_(context) {}
 
   // For a day from now, or from `since`, nothing good may be thinned or cut.
   void Begin(const std::string& what, std::optional<SteadyTime> since = {});
-  // For so long, thinning may pause, although it need not.
+  // For this long, the host is allowed, but not required, to pause thinning.
   void Tolerate(const std::string& what, Nanoseconds length = std::chrono::days(1));
   void NoteMassDeletion();
   // Call it for each backup when it first appears.
@@ -36,7 +36,7 @@ class Troubles {
     bool is_certain = false;
   };
 
-  const Scene scene_;
+  const HostContext context_;
   std::vector<Episode> episodes_;
   std::optional<StateNumber> last_deletion_;        // the state before it
   std::uint64_t cluster_id_ = testing::kClusterId;  // of the last backup

@@ -98,7 +98,7 @@ const std::shared_ptr<Replica>& Year::PickReplica() {
 
 bool Year::IsLossOnRecord() const {
   return std::ranges::any_of(replicas_,
-                             [](const auto& replica) { return replica->scene.IsLossOnRecord(); });
+                             [](const auto& replica) { return replica->context.IsLossOnRecord(); });
 }
 
 const Report& Year::Play() {
@@ -223,8 +223,8 @@ bool Year::Run(Replica& replica, Task task) {
 void Year::TraceBackups(Replica& replica) {
   for (const auto& [id, stored] : replica.inventory.Scan()) {
     std::vector<std::string> pins;
-    for (const backup::Hold& hold : stored.manifest.holds) {
-      if (hold.IsActive(clock_.Now())) pins.push_back(hold.by);
+    for (const backup::Hold& pin : stored.manifest.holds) {
+      if (pin.IsActive(clock_.Now())) pins.push_back(pin.by);
     }
     report_.Log(LogLevel::kDebug, "stored",
                 {{"backup", id},

@@ -1,5 +1,5 @@
-// Three members with their metrics pages, over time. A test changes what they say, lets time pass,
-// and reads the verdict.
+// Simulates three members and their metrics over time. A test changes what they report, advances
+// the clock, and reads the verdict.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 
 namespace warden::testing {
 
-// The page of member n in a healthy cluster that has run for a day.
+// The metrics of member n in a healthy cluster that has run for a day.
 inline etcd::MemberMetrics MakeMetrics(std::size_t n) {
   etcd::MemberMetrics page{.member_id = kMemberIds.at(n),
                            .started = ToUnixSeconds(kViewTime) - 86'400,
@@ -59,7 +59,7 @@ struct Incident {
   diagnosis::Trends history;
   diagnosis::Verdict verdict;
 
-  // Reads all pages and makes a verdict every 15 s. `change` runs before each reading.
+  // Scrapes all members and runs the diagnosis every 15 s. `change` runs before each reading.
   void Pass(
       Seconds span, const std::function<void()>& change = [] {}) {
     for (constexpr Seconds kStep{15}; span > Seconds(0); span -= kStep) {

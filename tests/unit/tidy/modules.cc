@@ -10,13 +10,13 @@
 namespace warden::tidy {
 namespace {
 
-constexpr std::string_view kProgramFolder = "exporter/";
+constexpr std::string_view kExporterFolder = "exporter/";
 constexpr const char* kModuleList = "exporter/CMakeLists.txt";
 
 // Returns "restore/run" for "exporter/restore/run/plan.cc", and "" for a file outside of a module.
 std::string FolderOf(std::string_view path) {
-  if (!path.starts_with(kProgramFolder)) return "";
-  path.remove_prefix(kProgramFolder.size());
+  if (!path.starts_with(kExporterFolder)) return "";
+  path.remove_prefix(kExporterFolder.size());
   const std::size_t slash = path.rfind('/');
   return slash == std::string_view::npos ? "" : std::string(path.substr(0, slash));
 }
@@ -75,7 +75,7 @@ Findings CheckUses(std::span<const Module> modules, std::span<const Source> sour
   std::map<std::string, std::set<std::string>> declared;
   for (const Module& each : modules) declared[each.name] = each.uses;
   std::map<std::string, std::set<std::string>> unused = declared;
-  std::set<std::pair<std::string, std::string>> arrows;
+  std::set<std::pair<std::string, std::string>> include_edges;
   for (const Source& source : sources) {
     const std::string folder = FolderOf(source.path);
     if (folder.empty()) continue;
@@ -89,10 +89,10 @@ Findings CheckUses(std::span<const Module> modules, std::span<const Source> sour
       if (!include.quoted || other_folder == folder) continue;
       const std::string other = ModuleOfFolder(other_folder);
       unused[own].erase(other);
-      arrows.emplace(folder, other_folder);
+      include_edges.emplace(folder, other_folder);
       if (other != own && !declared[own].contains(other)) {
         findings.push_back({source.path, include.line, "USES does not allow " + include.path});
-      } else if (arrows.contains({other_folder, folder})) {
+      } else if (include_edges.contains({other_folder, folder})) {
         findings.push_back({source.path, include.line, other_folder + " includes this folder too"});
       }
     }

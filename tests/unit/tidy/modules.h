@@ -1,4 +1,4 @@
-// The layers of the program: which module may include which.
+// Checks the layering of the source tree: which module may include which.
 #pragma once
 
 #include <set>
