@@ -43,6 +43,13 @@ install -d %{buildroot}/var/lib/etcd-warden
 cp -r %{content}/share %{buildroot}/usr/
 
 %pre
+# The package gives /var/lib/etcd-warden to the service's user, which would lock out the chart's pod.
+if [ "$1" -eq 1 ] &&
+  ls -d /var/lib/etcd-warden/* /var/lib/kubelet/pods/*/containers/etcd-warden >/dev/null 2>&1 &&
+  [ "$(stat -L -c %%U /var/lib/etcd-warden)" != etcd-warden ]; then
+  echo "etcd-warden: the package would lock a pod out of /var/lib/etcd-warden; copy only the binary" >&2
+  exit 1
+fi
 getent group etcd-warden >/dev/null || groupadd --system etcd-warden
 getent passwd etcd-warden >/dev/null ||
   useradd --system --gid etcd-warden --home-dir /var/lib/etcd-warden --no-create-home \

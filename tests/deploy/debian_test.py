@@ -17,7 +17,17 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from lab import ROOT
 from lab.certificates import Certificates  # noqa: E402
-from lab.debian import BINARY, PATIENCE, apt, boot, build_package, install, journal, show
+from lab.debian import (
+    BINARY,
+    PATIENCE,
+    apt,
+    boot,
+    build_package,
+    install,
+    journal,
+    show,
+    stripped_binary,
+)
 from lab.machine import Machine
 from lab.waiting import LabError, wait_until
 
@@ -464,10 +474,36 @@ class Lifecycle(unittest.TestCase):
             self.assertNotRegex(said, f"etcd-warden: .*{STATE}")
             self.assertEqual("", ask("sh", "-c", f"ls -d {STATE}"))
 
+    def test_no_installer_locks_out_the_charts_pod(self) -> None:
+        machine = boot("node")
+        self.addCleanup(machine.close)
+        pod = "/var/lib/kubelet/pods/1234"
+        machine.write(f"{pod}/containers/etcd-warden/termination-log", "")
+        machine.write(f"{STATE}/prod/kept.db", "a backup")
+
+        def assert_left_to_the_pod() -> None:
+            self.assertEqual("disabled", show(machine, UNIT, "UnitFileState"))
+            self.assertEqual("inactive", show(machine, UNIT, "ActiveState"))
+            self.assertEqual("", machine.out("find", STATE, "!", "-user", "root"))
+
+        for each in (package(), self.next_version()):
+            install(machine, each)
+            assert_left_to_the_pod()
+        apt(machine, "purge", "etcd-warden")
+
+        run(ROOT / "deploy/release/files", stripped_binary(), machine.path("/opt/release"))
+        machine.must("/opt/release/install")
+        assert_left_to_the_pod()
+
+        # Backups that a removed pod has left do not keep the service from starting.
+        machine.must("rm", "-r", pod)
+        machine.must("/opt/release/install", "--replace")
+        self.assertEqual("active", show(machine, UNIT, "ActiveState"))
+
     @staticmethod
     def next_version() -> Path:
         """The same with a higher version and another default configuration."""
-        directory = Path(scratch.name) / "changed"
+        directory = Path(tempfile.mkdtemp(dir=scratch.name)) / "changed"
         run("dpkg-deb", "--raw-extract", package(), directory)
         with (directory / TEMPLATES[1:] / "etcd-warden.yaml").open("a") as config:
             config.write("# another\n")
