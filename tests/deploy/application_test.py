@@ -253,6 +253,15 @@ class Sidecar(unittest.TestCase):
         self.assertEqual(self.snippet["podLabels"], service["selector"])
         self.assertTrue(service["publishNotReadyAddresses"])
 
+    def test_suggested_commands_run_in_a_sidecar(self) -> None:
+        (container,) = self.snippet["sidecars"]
+        service = one(self.objects, "Service")["metadata"]
+        command = (
+            f"kubectl -n {service['namespace']} exec service/{service['name']} "
+            f"-c {container['name']} -- etcd-warden"
+        )
+        self.assertIn({"name": "ETCD_WARDEN_POD_COMMAND", "value": command}, container["env"])
+
     def test_the_patch_adds_the_pull_secrets(self) -> None:
         objects = rendered(PASSWORD, "mode=sidecar", "image.pullSecrets={registry}")
         (patch,) = [each["data"]["patch"] for each in objects if "patch" in each.get("data", {})]

@@ -64,6 +64,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- define "etcd-warden.podCommand" -}}
 {{- if include "etcd-warden.runsPods" . -}}
 kubectl -n {{ .Release.Namespace }} exec {{ .Values.mode }}/{{ include "etcd-warden.fullname" . }} -- etcd-warden
+{{- else if include "etcd-warden.inMemberPods" . -}}
+{{- /* The chart does not know the name of etcd's StatefulSet, but its own Service selects those pods. */ -}}
+kubectl -n {{ .Release.Namespace }} exec service/{{ include "etcd-warden.fullname" . }} -c etcd-warden -- etcd-warden
 {{- end }}
 {{- end }}
 
