@@ -210,6 +210,19 @@ class LostControlPlane(unittest.TestCase):
         self.recover("--yes", f"--from={earlier}")
         self.assert_recovered()
 
+    def test_a_node_is_recovered_after_kubeadm_reset(self) -> None:
+        self.install(1)
+        self.back_up()
+        [host] = self.hosts
+        # The reset empties these directories, and keeps the backups and the configuration.
+        host.must("systemctl", "stop", "kubelet")
+        host.shell(
+            "rm -rf /etc/kubernetes/manifests/* /etc/kubernetes/pki/* /etc/kubernetes/*.conf "
+            "/var/lib/kubelet/* /var/lib/etcd/*"
+        )
+        self.recover("--yes")
+        self.assert_recovered()
+
     def test_a_deleted_pki_and_a_new_address_lead_to_their_procedures(self) -> None:
         self.install(1)
         self.back_up()
