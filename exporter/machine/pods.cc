@@ -6,15 +6,40 @@
 #include "exporter/base/environment.h"
 #include "exporter/base/text.h"
 #include "exporter/machine/preflight.h"
+#include "exporter/machine/settings_files.h"
 #include "exporter/machine/systemd.h"
 
 namespace warden::machine {
 namespace {
 
+// Either port can be changed or closed, so one of them is enough.
+Status CheckKubeletRuns(const NodeContext& context) {
+  for (const char* address : {"127.0.0.1:10248", "127.0.0.1:10250"}) {
+    WARDEN_ASSIGN_OR_RETURN(const TcpAnswer answer, context.probes.Ask(address, context.env.stop));
+    if (answer == TcpAnswer::kAccepted) return {};
+  }
+  return {Code::kFailedPrecondition, "the kubelet is not listening on port 10248 or 10250"};
+}
+
+// The kubelet keeps a pod's directory until it has stopped the pod's sandbox. Another pod can have
+// a container of the same name, so this only replaces a crictl that is missing or fails.
+bool MayHaveSandbox(const Pod& pod, const NodeContext& context) {
+  if (context.probes.SeesSandbox(pod.name, context.env.stop)) return true;
+  Files& files = context.env.files;
+  const Files::Path pods = "/var/lib/kubelet/pods";
+  const auto entries = files.ListNames(pods).IgnoreError("the kubelet may use another directory");
+  const auto has_container = [&](const DirectoryEntry& entry) {
+    return MayExist(files, pods / entry.name / "containers" / pod.name);
+  };
+  if (!entries || std::ranges::none_of(*entries, has_container)) return false;
+  const auto containers = context.probes.Containers(pod.name, context.env.stop);
+  return !containers.ok() || !containers->has_value();
+}
+
 // A kubelet that has not reached an API server since it started, as after a reboot during the
 // outage, starts static pods but never stops them. It does not restart a pod without a manifest.
 Status StopAbandonedContainers(const Pod& pod, const NodeContext& context) {
-  if (!FindProgram("crictl")) return {};
+  if (!FindProgram("crictl")) return {Code::kNotFound, "crictl is not in PATH"};
   const std::stop_token& stop = context.env.stop;
   WARDEN_ASSIGN_OR_RETURN(const auto containers, context.probes.Containers(pod.name, stop));
   // Other pods in kube-system can have a container of the same name.
@@ -32,9 +57,7 @@ Status StopAbandonedContainers(const Pod& pod, const NodeContext& context) {
   for (const std::string_view id : Split(running, '\n')) {
     if (std::ranges::count(*containers, id) == 0) continue;
     // Without a kubelet, nothing would start the container again.
-    WARDEN_ASSIGN_OR_RETURN(const TcpAnswer kubelet, context.probes.Ask("127.0.0.1:10248", stop));
-    if (kubelet != TcpAnswer::kAccepted)
-      return {Code::kFailedPrecondition, "the kubelet is not listening on 127.0.0.1:10248"};
+    WARDEN_RETURN_IF_ERROR(CheckKubeletRuns(context));
     context.env.progress.Step("  the kubelet has not stopped " + pod.name + "; using crictl");
     WARDEN_RETURN_IF_ERROR(
         ReadOutput({"crictl", "stop", "--timeout=30", std::string(id)}, Seconds(60), stop)
@@ -80,13 +103,19 @@ Status StaticPods::Stop(const Pod& pod, const std::function<Status()>& while_wai
     WARDEN_RETURN_IF_ERROR(Move(node_.manifests, node_.holding, pod.file));
   }
   SteadyTime intervene_at = context_.env.clock.Steady() + kTeardownTimeout;
+  std::string reported;
   const auto wait_or_intervene = [&]() -> Status {
     WARDEN_RETURN_IF_ERROR(while_waiting());
     if (context_.env.clock.Steady() < intervene_at) return {};
-    intervene_at = SteadyTime::max();
     const Status stopped = StopAbandonedContainers(pod, context_);
-    if (!stopped.ok())
-      context_.env.progress.Step("  cannot stop " + pod.name + " with crictl: " + stopped.cause());
+    // A failure is retried, because the operator can install crictl or start the kubelet meanwhile.
+    intervene_at =
+        stopped.ok() ? SteadyTime::max() : context_.env.clock.Steady() + kTeardownTimeout;
+    if (stopped.ok() || stopped.cause() == reported) return {};
+    reported = stopped.cause();
+    context_.env.progress.Step("  the kubelet has not stopped " + pod.name +
+                               " yet, and crictl cannot: " + reported +
+                               "; correct that, or stop the container with your runtime's CLI");
     return {};
   };
   WARDEN_RETURN_IF_ERROR(WaitUntilGone(pod, wait_or_intervene));
@@ -102,7 +131,7 @@ Status StaticPods::WaitForTeardown(const Pod& pod, const std::function<Status()>
       clock.Steady() + std::min<Milliseconds>(kTeardownTimeout, context_.timeout / 2);
   bool has_sandbox = false;
   const auto left = [&]() -> Result<std::string> {
-    has_sandbox = context_.probes.SeesSandbox(pod.name, context_.env.stop);
+    has_sandbox = MayHaveSandbox(pod, context_);
     if (!has_sandbox || clock.Steady() >= end) return WhatIsLeft(pod);
     WARDEN_RETURN_IF_ERROR(while_waiting());
     return "the kubelet has not stopped the " + pod.name + " pod yet";

@@ -3,14 +3,18 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+#include <fstream>
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "exporter/base/environment.h"
 #include "exporter/restore/run/moves.h"
 #include "tests/unit/restore/kubeadm/fixture.h"
 #include "tests/unit/support/has_parts.h"
+#include "tests/unit/support/temp_dir.h"
 
 namespace warden::restore {
 namespace {
@@ -60,6 +64,57 @@ TEST_F(KubeadmPodsStop, DataStaysInPlaceWhileTheKubeletCanRestartEtcd) {
     return Swap(journal, of, env);
   };
   EXPECT_TRUE(Run().ok());
+  ExpectAllRunOn("new");
+}
+
+TEST_F(KubeadmPodsStop, WithoutCrictlDataStaysInPlaceWhileTheKubeletKeepsThePodsDirectory) {
+  const Files::Path pod = "/var/lib/kubelet/pods/1234";
+  for (const int failures : {0, 1'000'000}) {
+    node.crictl_failures = failures;
+    node.Write(pod / "containers/etcd/termination-log", "");
+    int waits_left = 100;
+    node.on_wait = [&] {
+      if (node.running().contains("etcd") || --waits_left != 0) return;
+      EXPECT_TRUE(disk.RemoveTree(pod).ok());
+    };
+    swap = [&](Journal& journal, const Plan& of, const Env& env) {
+      EXPECT_LE(waits_left, 0) << failures;
+      return Swap(journal, of, env);
+    };
+    EXPECT_TRUE(Run().ok());
+    EXPECT_FALSE(Said({"etcd pod", "continuing"}));
+    ExpectAllRunOn("new");
+    EXPECT_TRUE(UndoNewest().ok());
+  }
+}
+
+TEST_F(KubeadmPodsStop, ALeftoverPodDirectoryOnlyDelaysARestoreWithoutCrictl) {
+  node.Write("/var/lib/kubelet/pods/1234/containers/etcd/termination-log", "");
+  for (const bool has_crictl : {false, true}) {
+    node.has_crictl = has_crictl;
+    EXPECT_TRUE(Run().ok());
+    EXPECT_EQ(Said({"etcd pod", "continuing"}), !has_crictl);
+    ExpectAllRunOn("new");
+    EXPECT_TRUE(UndoNewest().ok());
+  }
+}
+
+TEST_F(KubeadmPodsStop, AnAbandonedContainerIsStoppedOnceCrictlIsInstalled) {
+  const testing::TempDir bin;
+  const std::string path = GetVariable("PATH");
+  setenv("PATH", (bin / "").c_str(), 1);
+  node.has_crictl = true;
+  node.lingering = "etcd";
+  node.peers_up.insert("127.0.0.1:10250");  // the kubelet's health port is closed
+  node.on_wait = [&] {
+    if (std::filesystem::exists(bin / "crictl.stop")) node.lingering.clear();
+    if (!Said({"etcd", "crictl is not in PATH"}) || std::filesystem::exists(bin / "crictl")) return;
+    std::ofstream(bin / "crictl") << "#!/bin/sh\n: >\"$0.$1\"\necho c0ffee\n";
+    std::filesystem::permissions(bin / "crictl", std::filesystem::perms::owner_all);
+  };
+  const Status status = Run();
+  setenv("PATH", path.c_str(), 1);
+  EXPECT_TRUE(status.ok()) << status.message();
   ExpectAllRunOn("new");
 }
 
