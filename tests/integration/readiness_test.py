@@ -240,11 +240,13 @@ class ChartNode(SingleMemberTest):
     """The node has the pod's backups and recovery tools, but not its configuration."""
 
     is_old = False
+    in_pod = "kubectl exec pod -- etcd-warden"
 
     def run_status(self, code: int) -> str:
         done = subprocess.run(
             [BINARY, "status", "-w", "summary"],
-            env=environment() | {"ETCD_WARDEN_COMMAND": str(BINARY)},
+            env=environment()
+            | {"ETCD_WARDEN_COMMAND": str(BINARY), "ETCD_WARDEN_POD_COMMAND": self.in_pod},
             capture_output=True, text=True, timeout=60, check=False,
         )  # fmt: skip
         self.assertEqual(code, done.returncode, done.stdout + done.stderr)
@@ -264,7 +266,10 @@ class ChartNode(SingleMemberTest):
         systemctl("start", self.member)
         wait_until(lambda: self.cluster.etcdctl("get", "key") or True, 60, "etcd is healthy")
 
-        self.assertIn("recover", self.run_status(code=1))
+        # Each suggestion runs where it can work.
+        status = " ".join(self.run_status(code=1).split())
+        self.assertIn(f"`{BINARY} recover", status)
+        self.assertIn(f"`{self.in_pod} backup adopt`", status)
 
 
 if __name__ == "__main__":

@@ -232,6 +232,30 @@ std::string RepeatInPod(const CLI::App& running) {
   return GetVariable(kPodCommandVariable) + " " + Join(words, " ");
 }
 
+// Whether this is the chart's launcher on a node, and the suggestion would fail there for lack of
+// the pod's configuration. Other forms of `keys restore` can refer to a file on the node.
+bool NeedsPod(const Invocation& invocation) {
+  if (GetVariable(kCommandVariable).empty() || GetVariable(kPodCommandVariable).empty())
+    return false;
+  const auto has = [&](std::string_view flag) {
+    return std::ranges::any_of(invocation.arguments,
+                               [&](const std::string& word) { return word.starts_with(flag); });
+  };
+  const bool reads_config = invocation.command.starts_with("backup ") ||
+                            invocation.command == "drill" ||
+                            (invocation.command == "keys restore" && has("--incident"));
+  const bool has_target = invocation.runs_elsewhere || has("--config.file") ||
+                          has("--destination") || has("--endpoints");
+  PosixFiles files;
+  return reads_config && !has_target && setup::FindConfigFile(files).empty();
+}
+
+std::string FormatForPod(const Invocation& invocation) {
+  std::string line = GetVariable(kPodCommandVariable) + " " + invocation.command;
+  for (const std::string& argument : invocation.arguments) line += " " + ShellWord(argument);
+  return line;
+}
+
 }  // namespace
 
 CommandPrinter MakeCommandPrinter(const CLI::App& root, const CLI::App& running) {
@@ -256,7 +280,7 @@ CommandPrinter MakeCommandPrinter(const CLI::App& root, const CLI::App& running)
     for (std::string& word : invocation.arguments) {
       if (word.starts_with("/dev/fd/")) word = "FILE";
     }
-    return FormatInvocation(invocation);
+    return NeedsPod(invocation) ? FormatForPod(invocation) : FormatInvocation(invocation);
   };
 }
 
