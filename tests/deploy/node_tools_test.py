@@ -66,6 +66,8 @@ class NodeTools(unittest.TestCase):
         done = self.run_with({"HTTPS_PROXY": endpoint}, self.node / "recover", "--dry-run")
         self.assertNotEqual(0, done.returncode)
         self.assertRegex("\n".join(server.requests), r"/bucket.*prod.*/far-1/", done.stderr)
+        # Only the operator can decide to do without the bucket, which may have newer backups.
+        self.assertRegex(done.stderr, r"without it: `.*/etcd-warden' recover`")
 
     def test_a_command_that_needs_the_pod_is_repeated_with_kubectl(self) -> None:
         in_pod = "kubectl -n warden exec deployment/warden -- etcd-warden"

@@ -150,7 +150,11 @@ Status RefuseRecoveryInPod() {
 
 // The node's `recover` script always specifies the destination, even if it is unreachable.
 Status SuggestLocalBackups(const Status& failure, const RecoverFlags& flags) {
-  if (flags.destination.empty() || !offsite::IsAboutDestination(failure.code())) return failure;
+  // There, the user cannot omit it, so a proxy's error or an emptied bucket needs the hint too.
+  const bool is_on_node = !GetVariable(kCommandVariable).empty();
+  const bool is_unusable = offsite::IsAboutDestination(failure.code()) ||
+                           (is_on_node && failure.code() != Code::kInvalidArgument);
+  if (flags.destination.empty() || !is_unusable) return failure;
   Invocation local{.command = "recover", .runs_elsewhere = true};
   if (flags.no_ssh) local.arguments = {"--no-ssh"};
   return failure.AndRemedy({"if this host has backups, they can be used without it: ", local});
