@@ -19,9 +19,9 @@ using std::chrono_literals::operator""s;
 constexpr std::string_view kNoWrites = "All writes fail.";
 constexpr std::string_view kSlow = "The cluster is available, but requests may be slow.";
 constexpr std::string_view kErrors = "Some client requests are failing.";
-constexpr std::string_view kWrongAnswers = "Members are serving inconsistent data.";
+constexpr std::string_view kInconsistentData = "Members are serving inconsistent data.";
 constexpr std::string_view kNearlyFull = "Writes will be rejected once the database is full.";
-constexpr std::string_view kMemberAway = "Clients of this member hang or must fail over.";
+constexpr std::string_view kMemberUnavailable = "Clients of this member hang or must fail over.";
 
 constexpr FirstStep kRunStatus = {"run ", "status"};
 constexpr FirstStep kReadLog = {"check the member's log"};
@@ -66,12 +66,14 @@ constexpr auto kAlertTable = std::to_array<AlertDefinition>({
     Failure("EtcdEndpointWrongCluster", 2min, kMembers, Urgency::kCritical,
             "Clients of this endpoint are using a different cluster.",
             {"check the address, and whether this server was started without its data"}, false),
-    Failure("EtcdSplitView", 2min, kData, Urgency::kCritical, kWrongAnswers,
+    Failure("EtcdSplitView", 2min, kData, Urgency::kCritical, kInconsistentData,
             {"compare `etcd-warden member list --endpoints URL` for each endpoint"}, false),
-    Failure("EtcdHashMismatch", 0s, kData, Urgency::kCritical, kWrongAnswers, kReplace, false),
-    Failure("EtcdRevisionDivergence", 10min, kData, Urgency::kCritical, kWrongAnswers, kReplace),
-    Failure("EtcdMemberNotWorking", 30s, kMembers, Urgency::kCritical, kMemberAway, kReadLog),
-    Failure("EtcdMemberUnreachable", 2min, kMembers, Urgency::kEscalating, kMemberAway,
+    Failure("EtcdHashMismatch", 0s, kData, Urgency::kCritical, kInconsistentData, kReplace, false),
+    Failure("EtcdRevisionDivergence", 10min, kData, Urgency::kCritical, kInconsistentData,
+            kReplace),
+    Failure("EtcdMemberNotWorking", 30s, kMembers, Urgency::kCritical, kMemberUnavailable,
+            kReadLog),
+    Failure("EtcdMemberUnreachable", 2min, kMembers, Urgency::kEscalating, kMemberUnavailable,
             {"check that the host is up and etcd is running, then check its log and disk space"}),
     Failure(
         "EtcdMemberUnstarted", 5min, kMembers, Urgency::kEscalating,
@@ -127,7 +129,7 @@ std::string FormatWith(std::string binary, const Invocation& invocation) {
   return binary;
 }
 
-// A pod cannot repair a member.
+// Whether the command must run on the node. etcd-warden's pod cannot repair a member.
 bool NeedsHost(const Invocation& invocation) {
   return invocation.needs_root || invocation.runs_elsewhere || invocation.command == "recover" ||
          invocation.command == "member replace";
@@ -136,7 +138,7 @@ bool NeedsHost(const Invocation& invocation) {
 std::string FormatForNode(const std::string& tools, Invocation invocation) {
   // The node has no configuration for `doctor` to check.
   if (invocation.command == "doctor") invocation.command = "status";
-  // The script of this name also knows the off-site storage.
+  // The node's `recover` script is used instead, because it knows the off-site destination.
   const bool is_recover = invocation.command == "recover";
   if (is_recover) invocation.command.clear();
   return FormatWith("sudo " + ShellWord(tools + (is_recover ? "/recover" : "/etcd-warden")),
@@ -163,22 +165,25 @@ bool ReportsClusterDown(std::string_view alert) {
   return alert == "EtcdQuorumLost" || alert == "EtcdClusterUnreachable";
 }
 
-Seconds DefaultDelay(const AlertDefinition& kind, bool is_critical) {
-  // An absence escalates only after it has lasted, but a risk can be critical from its start.
-  const bool has_waited = kind.urgency == Urgency::kEscalating && kind.name != "EtcdMemberAtRisk";
-  return is_critical && has_waited ? 1min : kind.delay;
+Seconds DefaultDelay(const AlertDefinition& definition, bool is_critical) {
+  // An outage becomes critical only after it has lasted, so it needs little further delay.
+  // EtcdMemberAtRisk can be critical from the start, so it keeps its full delay.
+  const bool escalates_over_time =
+      definition.urgency == Urgency::kEscalating && definition.name != "EtcdMemberAtRisk";
+  return is_critical && escalates_over_time ? 1min : definition.delay;
 }
 
-bool NeedsHistory(const AlertDefinition& kind) {
-  return kind.impact == Impact::kRisk || kind.name == "EtcdDatabaseFilling" ||
-         kind.name == "EtcdHashMismatch" || kind.name == "EtcdMemberRestarting" ||
-         kind.name == "EtcdRevisionDivergence";
+bool NeedsHistory(const AlertDefinition& definition) {
+  return definition.impact == Impact::kRisk || definition.name == "EtcdDatabaseFilling" ||
+         definition.name == "EtcdHashMismatch" || definition.name == "EtcdMemberRestarting" ||
+         definition.name == "EtcdRevisionDivergence";
 }
 
 std::string FormatFirstStep(const Finding& finding, const std::string& cluster) {
   Remedy step = finding.advice;
-  const AlertDefinition* kind = FindAlertDefinition(finding.alert);
-  if (step.empty() && kind != nullptr) step = ToRemedy(kind->first_step, finding.member_id);
+  const AlertDefinition* definition = FindAlertDefinition(finding.alert);
+  if (step.empty() && definition != nullptr)
+    step = ToRemedy(definition->first_step, finding.member_id);
   const std::string in_pod = GetVariable(kPodCommandVariable);
   const std::string tools = NodeToolsDirectory();
   return step.Format([&](Invocation invocation) {

@@ -51,9 +51,9 @@ bool ReportsMemberDown(std::string_view alert);
 // Whether the alert says that the whole cluster is unreachable or has no quorum.
 bool ReportsClusterDown(std::string_view alert);
 // Returns the default `for` of the alert's rule. The daemon cannot see a user's override.
-Seconds DefaultDelay(const AlertDefinition& kind, bool is_critical);
+Seconds DefaultDelay(const AlertDefinition& definition, bool is_critical);
 // Whether detecting the problem takes minutes of samples or a background check.
-bool NeedsHistory(const AlertDefinition& kind);
+bool NeedsHistory(const AlertDefinition& definition);
 // Returns the finding's advice, or else the first step of its alert. The commands select `cluster`,
 // so that they can be pasted on a host with several clusters. In a pod of the Helm chart, they use
 // `kubectl exec` or the tools on the node.

@@ -6,7 +6,8 @@
 namespace warden::diagnosis {
 namespace {
 
-// If replicas disagree, the highest code wins, so vague causes of a failure come first.
+// If replicas of etcd-warden disagree, the highest code wins, so the vaguer causes of a failure
+// come first.
 constexpr auto kCauseTable = std::to_array<CauseEntry>({
     {Cause::kNoConnection, 2, "connections fail", ""},
     {Cause::kHandshakeRefused, 3, "the TLS handshake fails",

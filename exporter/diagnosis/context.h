@@ -53,7 +53,7 @@ struct Context {
 
 // roster.cc: matches endpoints to member IDs, and sets each member's state. Runs first.
 void FindMembers(Context& context);
-// The member's state according to its peers' metrics. kWorks means only that it is connected.
+// Infers the member's state from its peers' metrics. kWorks means only that it is connected.
 MemberState AskPeers(const Context& context, const MemberVerdict& member);
 // Whether the member's metrics appear to be served only on loopback, as the local member's are.
 // Being unable to read them is then expected, and raises no alert.
@@ -63,7 +63,7 @@ bool HasLoopbackMetrics(const Context& context, const ObservedMember& observed);
 void FindBlindSpots(Context& context);
 // failures.cc: reports the most likely cause for each member that is not working.
 void ExplainFailures(const Context& context);
-// The cause that it reports for an unreachable member.
+// Returns the cause that ExplainFailures() reports for an unreachable member.
 Cause CauseOfSilence(const Context& context, const ObservedMember& observed);
 // links.cc: network partitions between members. Returns a finding if one of this member's peer
 // connections is down.

@@ -14,21 +14,21 @@ namespace {
 
 constexpr Seconds kFreshAge{3};
 
-// kine answers Status with the ids 0. It has no raft, so only the read can be checked.
+// kine reports 0 as its cluster ID and member ID. It has no Raft, so only reads can be checked.
 bool IsKine(const etcd::ClusterView& view) {
-  bool has_answer = false;
+  bool has_response = false;
   for (const etcd::EndpointView& endpoint : view.endpoints) {
     const auto& status = endpoint.status.value;
     if (status && (status->cluster_id != 0 || status->member_id != 0)) return false;
-    has_answer = has_answer || status;
+    has_response = has_response || status;
   }
-  return has_answer;
+  return has_response;
 }
 
-constexpr const char* kOpenPages =
+constexpr const char* kExposeMetricsAdvice =
     "on K3s and RKE2, set `etcd-expose-metrics: true` on each server";
 
-// Says why the figures of the member are unknown, or returns an empty text.
+// Returns why the member's metrics are unavailable, or an empty string if they are current.
 std::string ExplainUnreadMetrics(const ObservedMember& observed) {
   if (observed.readings == nullptr) return "its metrics have not been read yet";
   const etcd::MetricsReading& attempt = observed.readings->attempt();
@@ -52,7 +52,7 @@ void AddUnreadMetrics(const Context& context) {
       finding.found =
           "was not checked for disk, network, load or clock problems: its metrics endpoint listens "
           "only on loopback";
-      finding.advice = kOpenPages;
+      finding.advice = kExposeMetricsAdvice;
       context.Add(observed, std::move(finding));
       continue;
     }
@@ -64,12 +64,12 @@ void AddUnreadMetrics(const Context& context) {
     } else {
       continue;
     }
-    // Without a URL, the configuration has switched the readings off.
+    // An empty URL means that the configuration disables reading the metrics.
     if (observed.readings != nullptr && !observed.readings->attempt().url.empty()) {
       finding.advice =
           "if etcd has --listen-metrics-urls or --listen-client-http-urls, set that port in the "
           "cluster's member_metrics; " +
-          std::string(kOpenPages);
+          std::string(kExposeMetricsAdvice);
       finding.alert = "EtcdCheckDisabled";
     }
     context.Add(observed, std::move(finding));
@@ -102,7 +102,7 @@ void CheckLoss(const Context& context) {
   }
 }
 
-// The daemon's own finding about a member that this command may have reached by another route.
+// Returns the daemon's finding if it cannot see a member that this command can reach.
 std::optional<Finding> FindDaemonBlindSpot(const Context& context, const MemberVerdict& member) {
   const Evidence& evidence = context.evidence;
   if (evidence.daemon_calls == nullptr || evidence.history == nullptr) return std::nullopt;
@@ -130,7 +130,7 @@ void CheckDaemonAccess(const Context& context) {
       continue;
     }
     if (observed.daemon_call == nullptr) continue;
-    // The member itself works, so this is never its fault.
+    // The member itself works, so this finding must not mark it as unhealthy.
     Append(context, observed,
            {.cause = Cause::kNoConnection,
             .severity = reaches_none ? Severity::kError : Severity::kWarning,

@@ -1,4 +1,4 @@
-// Slow disks, by the durations of the syncs and commits between the readings.
+// Detects slow disks from the WAL fsync and backend commit durations between readings.
 #include <algorithm>
 #include <utility>
 
@@ -15,16 +15,16 @@ namespace {
 using etcd::Durations;
 using etcd::MemberMetrics;
 
-constexpr Seconds kBlockedPageAgeMax{60};
-constexpr Seconds kStillSlow{25};
+constexpr Seconds kBlockedMetricsAgeMax{60};
+constexpr Seconds kStillSlowWindow{25};
 
-// A slow commit also holds up the page, so the last reading still counts after a timeout.
+// A slow commit also blocks the metrics endpoint, so the last reading stays valid after a timeout.
 bool AreDurationsKnown(const Context& context, const ObservedMember& observed) {
   if (observed.metrics() != nullptr) return true;
   if (!observed.member.figures.read) return false;
   const etcd::MetricsReading& attempt = observed.readings->attempt();
   return attempt.was_connected && attempt.metrics.status().code() == Code::kDeadlineExceeded &&
-         context.evidence.view.began - observed.readings->last()->finished <= kBlockedPageAgeMax;
+         context.evidence.view.began - observed.readings->last()->finished <= kBlockedMetricsAgeMax;
 }
 
 // One stall can dominate the mean, so at least half of the samples must be sluggish.
@@ -34,7 +34,7 @@ bool IsSlow(const Durations& durations, double mean) {
 }
 
 bool IsStillSlow(const ObservedMember& observed) {
-  const std::optional<Interval> last = observed.readings->Trailing(kStillSlow);
+  const std::optional<Interval> last = observed.readings->Trailing(kStillSlowWindow);
   return !last || last->now.syncs.slow > last->before.syncs.slow ||
          last->now.commits.slow > last->before.commits.slow;
 }
@@ -70,7 +70,8 @@ std::optional<Finding> FindOccasionalStalls(const Context& context,
                          "EtcdBackendCommitSlow");
 }
 
-// A busy member makes so many fast syncs that its stalls stay below any share.
+// Counts stalls in absolute terms. A busy member has so many fast fsyncs that its stalls stay below
+// any percentage threshold.
 std::optional<Finding> FindRepeatedStalls(const ObservedMember& observed) {
   const std::optional<Interval> trailing = observed.readings->Trailing();
   if (!trailing) return std::nullopt;
@@ -81,14 +82,14 @@ std::optional<Finding> FindRepeatedStalls(const ObservedMember& observed) {
                                " took more than 2 s",
                            alert);
   };
-  // These alerts wait longer than the findings of a single spell can last.
+  // The `for` of these alerts is longer than the finding from one burst of stalls can last.
   if (auto syncs = find(trailing->now.syncs - trailing->before.syncs, "fsyncs", "EtcdWalFsyncSlow"))
     return syncs;
   return find(trailing->now.commits - trailing->before.commits, "commits", "EtcdBackendCommitSlow");
 }
 
-// The probes between members touch no disk, and a sync needs no network. If both are slow, the
-// process itself waits.
+// Peer probes do not use the disk, and an fsync does not use the network. If both are slow, the
+// process itself is probably waiting for CPU.
 Finding BlameCpu(const Finding& disk) {
   return {.cause = Cause::kProcessorStarved,
           .severity = disk.severity,
@@ -158,7 +159,7 @@ void CheckDisks(const Context& context) {
     if (!finding) continue;
     if (!is_steady && !IsStillSlow(observed)) {
       finding->found = "had disk stalls: " + finding->problems.front() + ", but none in the last " +
-                       Span(kStillSlow);
+                       Span(kStillSlowWindow);
     }
     if (IsSlowForAllPeers(context, observed)) {
       context.Add(observed, BlameCpu(*finding));
@@ -189,7 +190,7 @@ bool NeedsAnotherReading(const MetricsHistory& readings, const config::LimitsCon
   const Durations syncs = longest->now.syncs - longest->before.syncs;
   const double mean = ToSeconds(limits.mean_sync);
   if (syncs.count > 0) return syncs.Mean() >= mean && !IsSlow(syncs, mean);
-  // A sync may be running.
+  // No fsync has completed between the readings, but a slow one may be in progress.
   return longest->now.pending > 0 ||
          longest->now.syncs.slow > kSlowShare * longest->now.syncs.count;
 }

@@ -11,19 +11,19 @@ namespace {
 
 std::optional<std::string> DiagnoseEndpoint(const etcd::ClusterView& view,
                                             const etcd::EndpointView& endpoint) {
-  const etcd::ClusterView alone{
+  const etcd::ClusterView single_view{
       .started = view.started, .began = view.began, .endpoints = {endpoint}};
   const etcd::MemberList unknown;
-  const Verdict verdict = Diagnose({.view = alone, .members = &unknown});
+  const Verdict verdict = Diagnose({.view = single_view, .members = &unknown});
   const MemberVerdict& member = verdict.members.front();
   if (!member.works()) {
-    // A member that does not work also refuses a login, so the error of its read tells more.
+    // A failing member also rejects logins, so the error of the read is more informative.
     const bool has_read =
         etcd::IsAnswered(endpoint.status) && endpoint.read && endpoint.read->error;
     const auto& error = has_read ? endpoint.read->error : endpoint.status.error;
     return error ? error->message : member.faults.back();
   }
-  // A read succeeds although an alarm stops all writes.
+  // Reads still succeed while an alarm blocks all writes, so check the alarms too.
   if (!member.status || member.status->alarms.empty()) return std::nullopt;
   std::vector<std::string> names;
   for (const etcd::Alarm& alarm : member.status->alarms)
@@ -32,7 +32,7 @@ std::optional<std::string> DiagnoseEndpoint(const etcd::ClusterView& view,
 }
 
 // Whether the endpoint has the address of a listed member, but belongs to another cluster.
-bool HasLeft(const Verdict& verdict, const etcd::EndpointView& endpoint) {
+bool IsForeignAtMemberAddress(const Verdict& verdict, const etcd::EndpointView& endpoint) {
   const auto identity = etcd::IdentityOf(endpoint);
   return identity && identity->cluster_id != verdict.cluster_id &&
          std::ranges::any_of(verdict.members, [&](const MemberVerdict& member) {
@@ -45,9 +45,9 @@ bool HasLeft(const Verdict& verdict, const etcd::EndpointView& endpoint) {
 std::vector<std::optional<std::string>> DiagnoseEndpoints(const etcd::ClusterView& view) {
   std::vector<std::optional<std::string>> faults;
   faults.reserve(view.endpoints.size());
-  const Verdict whole = Diagnose({.view = view});
+  const Verdict cluster_verdict = Diagnose({.view = view});
   for (const etcd::EndpointView& each : view.endpoints) {
-    faults.push_back(HasLeft(whole, each)
+    faults.push_back(IsForeignAtMemberAddress(cluster_verdict, each)
                          ? "a member of another cluster is running at this member's address"
                          : DiagnoseEndpoint(view, each));
   }

@@ -1,4 +1,4 @@
-// Names the cause for each member that does not work.
+// Finds the most likely cause for each member that is not working.
 #include <algorithm>
 #include <utility>
 
@@ -12,20 +12,20 @@
 namespace warden::diagnosis {
 namespace {
 
-// After so long without progress, a disk is no longer called slow.
-constexpr Seconds kStandstill{10};
+// After this long without progress, a disk counts as hung instead of slow.
+constexpr Seconds kHungAfter{10};
 
-// Whether the server accepts a connection and then stays silent.
+// Whether a server that did not respond accepts connections.
 bool AcceptsConnections(const Context& context, const ObservedMember& observed,
                         const etcd::RpcError& error) {
-  // gRPC needs 25 s to notice that the machine at the end of an open connection is gone.
+  // Prefer the metrics request, because gRPC takes 25 s to notice that a connected host is gone.
   const bool has_tried =
       context.IsFresh(observed) && observed.readings->attempt().is_at_client_port;
   if (has_tried) return observed.readings->attempt().was_connected;
   return observed.endpoint_view->is_connected || etcd::OpenedInSilence(error);
 }
 
-// Whether the page shows a fault of TLS at the port at which gRPC has only got no answer.
+// Whether the metrics request failed its TLS handshake on the port where gRPC only timed out.
 bool RefusesHandshake(const Context& context, const ObservedMember& observed) {
   return context.IsFresh(observed) && !observed.endpoint_view->is_connected &&
          observed.readings->attempt().is_at_client_port &&
@@ -48,7 +48,7 @@ Finding ExplainMissingEndpoint(const Context& context, const etcd::Member& membe
   return finding;
 }
 
-Finding ExplainSilence(const Context& context, const ObservedMember& observed) {
+Finding ExplainUnreachable(const Context& context, const ObservedMember& observed) {
   if (observed.endpoint_view == nullptr)
     return ExplainMissingEndpoint(context, *observed.member.listed);
   const etcd::EndpointView& endpoint_view = *observed.endpoint_view;
@@ -79,11 +79,13 @@ Finding ExplainSilence(const Context& context, const ObservedMember& observed) {
   return finding;
 }
 
-void AddSilence(const Context& context, const ObservedMember& observed) {
-  Finding finding = ExplainSilence(context, observed);
-  const auto is_missed = [](const MemberVerdict& each) { return each.listed && !each.works(); };
+void AddUnreachable(const Context& context, const ObservedMember& observed) {
+  Finding finding = ExplainUnreachable(context, observed);
+  const auto is_failed_member = [](const MemberVerdict& each) {
+    return each.listed && !each.works();
+  };
   if (finding.cause == Cause::kNoConnection && context.verdict.voters > 0 &&
-      std::ranges::none_of(context.verdict.members, is_missed)) {
+      std::ranges::none_of(context.verdict.members, is_failed_member)) {
     finding.advice =
         "all members are healthy at other addresses; if this one was removed, delete it from the "
         "endpoints";
@@ -104,19 +106,20 @@ Finding ExplainUnknown(const ObservedMember& observed) {
   const etcd::EndpointView& endpoint_view = *observed.endpoint_view;
   const auto& error = endpoint_view.read && endpoint_view.read->error ? endpoint_view.read->error
                                                                       : endpoint_view.status.error;
-  const bool is_late = error && etcd::SaysNoAnswer(*error);
-  return {.cause = Cause::kReadUnknown,
-          .severity = Severity::kUnknown,
-          .found = "cannot be checked: " + (is_late ? "less than a second was left for the read"
-                                            : error ? error->message
-                                                    : "no read was sent"),
-          .advice = is_late ? "increase the command or scrape timeout" : "",
-          .alert = "EtcdCheckDisabled"};
+  const bool has_timed_out = error && etcd::SaysNoAnswer(*error);
+  return {
+      .cause = Cause::kReadUnknown,
+      .severity = Severity::kUnknown,
+      .found = "cannot be checked: " + (has_timed_out ? "less than a second was left for the read"
+                                        : error       ? error->message
+                                                      : "no read was sent"),
+      .advice = has_timed_out ? "increase the command or scrape timeout" : "",
+      .alert = "EtcdCheckDisabled"};
 }
 
 std::optional<Finding> FindStuckApply(const ObservedMember& observed, const Interval& recent) {
-  const double waiting = recent.now.committed - recent.now.applied;
-  const bool is_stuck = waiting > 0 && recent.before.committed > recent.before.applied &&
+  const double unapplied = recent.now.committed - recent.now.applied;
+  const bool is_stuck = unapplied > 0 && recent.before.committed > recent.before.applied &&
                         recent.Increase(&etcd::MemberMetrics::applied) == 0;
   if (!is_stuck) return std::nullopt;
   return Finding{.cause = Cause::kApplyStuck,
@@ -127,21 +130,21 @@ std::optional<Finding> FindStuckApply(const ObservedMember& observed, const Inte
                  .advice = FirstStepFor(Cause::kApplyStuck)};
 }
 
-// Whether the failure of other members explains that no read goes through this member. Until its
-// next election, a member keeps naming a leader that is gone, and has nothing to sync.
+// Whether the failure of other members explains why reads through this one fail. Until its election
+// timeout, a member still reports a leader that is gone, and has nothing to fsync.
 bool WaitsForOthers(const Context& context, const ObservedMember& observed) {
   const Verdict& verdict = context.verdict;
   if (verdict.has_quorum == true || verdict.voters == 0) return false;
-  const auto gone = std::ranges::count_if(verdict.members, [](const MemberVerdict& member) {
+  const auto unreachable = std::ranges::count_if(verdict.members, [](const MemberVerdict& member) {
     return member.is_voter() && member.state == MemberState::kUnreachable;
   });
-  if (verdict.voters - gone <= verdict.voters / 2) return true;
+  if (verdict.voters - unreachable <= verdict.voters / 2) return true;
   const auto& status = observed.member.status;
   if (!status || status->leader_id == status->member_id) return false;
   const Trends* history = context.evidence.history;
   const auto has_lasted = [&](const Event& event) {
     return !event.ended && event.finding.cause == Cause::kNoQuorum &&
-           context.evidence.view.started - event.began >= kStandstill;
+           context.evidence.view.started - event.began >= kHungAfter;
   };
   return history == nullptr || std::ranges::none_of(history->timeline.events, has_lasted);
 }
@@ -155,7 +158,7 @@ std::optional<Finding> FindHungDisk(const Context& context, const ObservedMember
                          recent.now.syncs.count > 0 &&
                          recent.now.syncs.count == recent.before.syncs.count;
   if (!is_frozen || SendsRaftMessages(observed, recent)) return std::nullopt;
-  // A follower that gets no heartbeats from a working leader has nothing to answer.
+  // A follower that receives no heartbeats from a working leader has nothing to reply to.
   const std::uint64_t leader = observed.member.status ? observed.member.status->leader_id : 0;
   if (context.verdict.Works(leader) &&
       recent.now.Peer(leader).received_bytes == recent.before.Peer(leader).received_bytes) {
@@ -212,8 +215,8 @@ std::optional<Finding> ExplainByMetrics(const Context& context, const ObservedMe
     found = FindHungDisk(context, observed, *recent);
     if (!found) found = FindStuckReplication(context, observed, *recent);
   }
-  if (found && idle >= kStandstill) return found;
-  // While any disk is slow, a short pause may only be the wait for its next write.
+  if (found && idle >= kHungAfter) return found;
+  // While any member's disk is slow, a short pause may only be the wait for its next write.
   if (std::ranges::any_of(context.members, HasFinishedSlowWrites) ||
       FindSlowDisk(context, observed))
     return std::nullopt;
@@ -289,7 +292,7 @@ void AddHidden(const Context& context, const ObservedMember& observed) {
                            .severity = Severity::kNote,
                            .found = why + "; it counts as healthy because it responds to a peer"});
   } else if (std::ranges::any_of(context.members, is_connected)) {
-    // This is normal on a follower, so it is no fault and raises no alert.
+    // This is normal when the local member is a follower, so it raises no alert.
     context.Add(observed, {.cause = Cause::kOnlyLoopback,
                            .severity = Severity::kNotChecked,
                            .found = why + "; it is connected, but its health is unknown",
@@ -316,7 +319,7 @@ void AddFailure(const Context& context, const ObservedMember& observed) {
   if (!by_metrics) by_metrics = ExplainBySlowDisk(context, observed);
   Finding finding = by_metrics ? *std::move(by_metrics) : ExplainByCalls(context, observed);
   finding.found = "is unhealthy: " + finding.found;
-  if (finding.cause == Cause::kNoQuorum) {  // the cluster has the one finding for all members
+  if (finding.cause == Cause::kNoQuorum) {  // one cluster finding covers all members
     observed.member.faults.push_back(std::move(finding.found));
     return;
   }
@@ -327,15 +330,15 @@ void AddFailure(const Context& context, const ObservedMember& observed) {
             ? ". The other member has a quorum"
             : ". The other " + std::to_string(verdict.voters_working) + " members have a quorum";
   }
-  const bool will_pass = finding.cause == Cause::kDefragmenting ||
-                         finding.cause == Cause::kLagging ||
-                         finding.cause == Cause::kReceivingSnapshot;
-  finding.severity = will_pass ? Severity::kWarning : Severity::kError;
-  finding.alert = will_pass ? "EtcdMemberAtRisk" : "EtcdMemberNotWorking";
+  const bool is_transient = finding.cause == Cause::kDefragmenting ||
+                            finding.cause == Cause::kLagging ||
+                            finding.cause == Cause::kReceivingSnapshot;
+  finding.severity = is_transient ? Severity::kWarning : Severity::kError;
+  finding.alert = is_transient ? "EtcdMemberAtRisk" : "EtcdMemberNotWorking";
   context.AddFault(observed, std::move(finding));
 }
 
-// The cluster with most endpoints counts as the main one, but it may be the one without the data.
+// The cluster with the most endpoints counts as the main one, but the other may have the data.
 Finding DescribeForeignEndpoint(const Context& context, const etcd::EndpointView& endpoint) {
   Finding finding{
       .cause = Cause::kWrongCluster,
@@ -354,11 +357,11 @@ Finding DescribeForeignEndpoint(const Context& context, const etcd::EndpointView
   return finding;
 }
 
-// Adds the faults of a server that answers but is in no member list, or refuses to show itself.
-void AddOutsider(const Context& context, const ObservedMember& observed) {
+// Reports a server that rejects etcd-warden's credentials, is foreign, or is not a listed member.
+void CheckEndpointIdentity(const Context& context, const ObservedMember& observed) {
   const etcd::EndpointView& endpoint_view = *observed.endpoint_view;
   if (!endpoint_view.status.ok() && etcd::IsAnswered(endpoint_view.status)) {
-    // A login needs the quorum. So a member that does not work refuses even the right user.
+    // A login needs quorum, so a failing member rejects even valid credentials.
     if (observed.member.state == MemberState::kFails) return;
     context.AddFault(observed, {.cause = Cause::kUserRefused,
                                 .severity = Severity::kUnknown,
@@ -384,12 +387,12 @@ void AddOutsider(const Context& context, const ObservedMember& observed) {
 }  // namespace
 
 Cause CauseOfSilence(const Context& context, const ObservedMember& observed) {
-  return ExplainSilence(context, observed).cause;
+  return ExplainUnreachable(context, observed).cause;
 }
 
 void ExplainFailures(const Context& context) {
   for (const ObservedMember& observed : context.members) {
-    if (observed.endpoint_view != nullptr) AddOutsider(context, observed);
+    if (observed.endpoint_view != nullptr) CheckEndpointIdentity(context, observed);
     if (observed.member.is_hidden) AddHidden(context, observed);
     if (observed.is_foreign || observed.member.is_hidden) continue;
     switch (observed.member.state) {
@@ -399,7 +402,7 @@ void ExplainFailures(const Context& context) {
         AddFailure(context, observed);
         break;
       case MemberState::kUnreachable:
-        AddSilence(context, observed);
+        AddUnreachable(context, observed);
         break;
       case MemberState::kUnknown:
         if (observed.member.faults.empty()) context.AddFault(observed, ExplainUnknown(observed));

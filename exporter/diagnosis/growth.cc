@@ -1,4 +1,4 @@
-// When a database will be full, if it grows as before.
+// Forecasts when a database will reach its quota at its current growth rate.
 #include <algorithm>
 #include <cmath>
 
@@ -10,7 +10,8 @@ namespace {
 constexpr Seconds kForecastMin{600};
 constexpr Seconds kCurrentGrowth{300};
 constexpr std::chrono::hours kForecastAhead{48};
-// A steep growth must show in two steps of this length, so that one large write is no trend.
+// Steep growth must show in two consecutive intervals of this length, so that one large write is
+// not taken for a trend.
 constexpr Seconds kSteepStep{150};
 constexpr double kSteepFrom = 0.2;  // a share of the quota
 
@@ -48,14 +49,15 @@ std::optional<Seconds> ForecastByLastHour(const Context& context, const MemberVe
   const auto quota = static_cast<double>(*member.quota.bytes);
   const Sample* recent = FindSampleBefore(*samples, now - kCurrentGrowth);
   if (recent == nullptr) return std::nullopt;
-  // The slower rate counts, so that a burst which is over predicts nothing.
+  // Use the slower rate, so that a burst that has ended produces no forecast.
   const auto by_hour = Extrapolate(samples->front(), in_use, quota, now, kForecastAhead);
   const auto by_recent = Extrapolate(*recent, in_use, quota, now, kForecastAhead);
   if (!by_hour || !by_recent) return std::nullopt;
   return std::max(*by_hour, *by_recent);
 }
 
-// The used space of Kubernetes rises between two compactions, but its file does not.
+// Requires the file to grow too. Under Kubernetes, the bytes in use always rise between compactions
+// while the file size stays the same.
 std::optional<Seconds> ForecastByLastMinutes(const Context& context, const MemberVerdict& member) {
   const std::deque<Sample>* samples = FindSamples(context, member);
   if (samples == nullptr || !member.status || !member.quota.bytes) return std::nullopt;

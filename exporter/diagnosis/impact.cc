@@ -1,5 +1,5 @@
-// Sets the severity of a member's absence by what it means for clients. While the others have
-// quorum, clients fail over, so the absence is urgent only if it lasts or is not the only one.
+// Sets the severity of a member's outage by its effect on clients. While the others have quorum,
+// clients fail over, so the outage is critical only if it lasts or another member is down too.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -49,11 +49,11 @@ void ApplyMaintenance(const Context& context, const etcd::MaintenanceWindow& win
 // A member in maintenance counts even while it runs, because it can stop at any moment.
 bool AreSeveralVotersDown(const Context& context) {
   const etcd::ClusterView& view = context.evidence.view;
-  const auto is_away = [&](const MemberVerdict& member) {
+  const auto is_unavailable = [&](const MemberVerdict& member) {
     const bool is_planned = view.maintenance && view.maintenance->Covers(member.id, view.started);
     return member.is_voter() && (member.is_down() || is_planned);
   };
-  return std::ranges::count_if(context.verdict.members, is_away) > 1;
+  return std::ranges::count_if(context.verdict.members, is_unavailable) > 1;
 }
 
 bool HasLasted(const Context& context, std::optional<WallTime> since, Nanoseconds span) {
@@ -70,14 +70,14 @@ bool IsUrgent(const Context& context, const Finding& finding) {
   if (!ReportsMemberDown(finding.alert) || member == nullptr || !member->is_voter()) return false;
   if (context.verdict.has_quorum == true && AreSeveralVotersDown(context)) return true;
   if (history == nullptr) return false;
-  // A voter in a blind spot may be failing too. But this member may be in the same blind spot, and
-  // its peers need a few samples to show that.
-  constexpr Seconds kWitnessDelay{45};
-  const bool has_unseen = std::ranges::any_of(context.verdict.members, [](const auto& each) {
+  // A voting member in a blind spot may be failing too, so escalate early. But this member may be
+  // in the same blind spot, and its peers need a few samples to show that.
+  constexpr Seconds kPeerEvidenceDelay{45};
+  const bool has_blind_spot = std::ranges::any_of(context.verdict.members, [](const auto& each) {
     return each.is_voter() && each.blind_spot != Cause::kNone;
   });
   return HasLasted(context, history->DownSince(member->id),
-                   has_unseen ? std::min<Nanoseconds>(kWitnessDelay, limit) : limit);
+                   has_blind_spot ? std::min<Nanoseconds>(kPeerEvidenceDelay, limit) : limit);
 }
 
 // A blind spot is urgent only if it puts backups or monitoring at risk.
@@ -88,7 +88,7 @@ bool IsUrgentBlindSpot(const Context& context, const Finding& finding) {
   const bool has_backup_source = std::ranges::any_of(verdict.members, [](const auto& each) {
     return each.is_voter() && each.works() && each.blind_spot == Cause::kNone;
   });
-  // A firewall that closes every member may be keeping out all other clients too.
+  // A firewall that blocks every member may be blocking all other clients too.
   if (!has_backup_source && finding.cause == Cause::kPathBlocked) return true;
   const bool is_harmless = has_backup_source && (member->is_seen_running || !member->is_voter());
   return !is_harmless && HasLasted(context, context.evidence.history->FindBeginning(finding),

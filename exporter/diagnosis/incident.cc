@@ -34,8 +34,8 @@ void AlertMessage::ListFields(RecordFields& fields) {
 }
 
 int AlertCandidate::Rank() const {
-  const AlertDefinition* kind = FindAlertDefinition(alert);
-  const int impact = kind == nullptr ? 0 : static_cast<int>(kind->impact);
+  const AlertDefinition* definition = FindAlertDefinition(alert);
+  const int impact = definition == nullptr ? 0 : static_cast<int>(definition->impact);
   return impact + (is_critical ? static_cast<int>(Impact::kClusterFails) : 0);
 }
 

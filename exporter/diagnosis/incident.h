@@ -33,7 +33,15 @@ struct AlertMessage {
   void ListFields(RecordFields& fields);
 };
 
-// An alert that could report the incident. reporting.h decides whether it is exported.
+// An alert that could report the incident. It goes through these states:
+//
+//   due        it describes the incident's top finding, and may be reported (`is_due`)
+//   reported   no other alert covers it, so it is exported (`reported_since`)
+//   confirmed  it has been reported for its rule's `for`, so it is assumed to fire
+//   cleared    its symptom is gone; it is removed unless that returns within the hold time
+//
+// An unconfirmed alert is no longer reported once it stops being due. announce.cc decides when an
+// alert is due or cleared, and reporting.h when it is reported and confirmed.
 struct AlertCandidate {
   // These fields become labels of the alert, so they never change.
   std::string alert;

@@ -12,29 +12,30 @@ namespace warden::diagnosis {
 namespace {
 
 constexpr std::size_t kIncidentsKept = 20;
-constexpr std::size_t kEventsOfAnIncident = 30;
+constexpr std::size_t kEventsPerIncidentMax = 30;
 constexpr std::ptrdiff_t kFirstEventsKept = 5;
 // Member problems that start within this time of each other count as one incident.
-constexpr std::chrono::minutes kTogether{5};
+constexpr std::chrono::minutes kGroupingWindow{5};
 // An event can explain new findings of its incident for this long after its end.
-constexpr std::chrono::minutes kReturnsWithin{10};
+constexpr std::chrono::minutes kRecurrenceWindow{10};
 
 // Whether the finding is neither a cause nor a symptom of other findings.
-bool StandsAlone(const Finding& finding) {
-  constexpr std::array kAlone = {Cause::kWatchersGrow, Cause::kLeasesGrow, Cause::kClockOff,
-                                 Cause::kVersionUnsafe, Cause::kDataLost};
-  return std::ranges::count(kAlone, finding.cause) > 0;
+bool IsIndependent(const Finding& finding) {
+  constexpr std::array kIndependentCauses = {Cause::kWatchersGrow, Cause::kLeasesGrow,
+                                             Cause::kClockOff, Cause::kVersionUnsafe,
+                                             Cause::kDataLost};
+  return std::ranges::count(kIndependentCauses, finding.cause) > 0;
 }
 
 Topic TopicOf(const Finding& finding) {
-  const AlertDefinition* kind = FindAlertDefinition(finding.alert);
+  const AlertDefinition* definition = FindAlertDefinition(finding.alert);
   if (finding.cause == Cause::kNoCompaction) return Topic::kSpace;
-  return kind == nullptr ? Topic::kMembers : kind->topic;
+  return definition == nullptr ? Topic::kMembers : definition->topic;
 }
 
 int ImpactOf(const Finding& finding) {
-  const AlertDefinition* kind = FindAlertDefinition(finding.alert);
-  return kind == nullptr ? 0 : static_cast<int>(kind->impact);
+  const AlertDefinition* definition = FindAlertDefinition(finding.alert);
+  return definition == nullptr ? 0 : static_cast<int>(definition->impact);
 }
 
 bool IsOutage(const Finding& finding) {
@@ -46,7 +47,7 @@ bool IsSameEvent(const Finding& one, const Finding& other) {
 }
 
 bool IsRecent(const Event& event, WallTime now) {
-  return !event.ended || std::chrono::abs(now - *event.ended) < kReturnsWithin;
+  return !event.ended || std::chrono::abs(now - *event.ended) < kRecurrenceWindow;
 }
 
 // Whether the finding is part of the same incident as the event. If m1's disk has been slow for an
@@ -55,9 +56,9 @@ bool IsRecent(const Event& event, WallTime now) {
 bool BelongsTo(const Finding& finding, const Event& event, WallTime now) {
   const Finding& known = event.finding;
   if (!IsRecent(event, now)) return false;
-  if (StandsAlone(finding) || StandsAlone(known)) return finding.cause == known.cause;
+  if (IsIndependent(finding) || IsIndependent(known)) return finding.cause == known.cause;
   if (TopicOf(finding) != TopicOf(known)) {
-    // An alarm makes requests fail, and CORRUPT also the reads that check the members.
+    // Both alarms make client requests fail. CORRUPT also fails the reads of the health check.
     return TopicOf(finding) == Topic::kMembers && !event.ended &&
            (known.cause == Cause::kAlarmCorrupt ||
             (known.cause == Cause::kAlarmNoSpace && finding.cause == Cause::kFailingRequests));
@@ -65,25 +66,27 @@ bool BelongsTo(const Finding& finding, const Event& event, WallTime now) {
   if (TopicOf(finding) != Topic::kMembers || IsSymptom(finding) || IsOutage(finding)) return true;
   if (IsOutage(known) && !event.ended) return true;
   const bool has_same_member = !finding.member.empty() && finding.key() == known.key();
-  return (has_same_member && !IsSymptom(known)) || std::chrono::abs(now - event.began) < kTogether;
+  return (has_same_member && !IsSymptom(known)) ||
+         std::chrono::abs(now - event.began) < kGroupingWindow;
 }
 
 // How well the incident explains the finding; a larger value is better.
-std::optional<std::tuple<bool, int, WallTime>> RateIncident(const Incident& incident,
-                                                            const Finding& finding, WallTime now) {
+std::optional<std::tuple<bool, int, WallTime>> ScoreIncident(const Incident& incident,
+                                                             const Finding& finding, WallTime now) {
   // Once its alerts have resolved, an incident is over, and the next outage has its own start.
   if (incident.ended && incident.alerts.empty()) return std::nullopt;
   bool belongs = false;
-  bool has_it = false;
+  bool has_same_event = false;
   int impact = 0;
   for (const Event& event : incident.events) {
     belongs = belongs || BelongsTo(finding, event, now);
-    has_it = has_it || (IsRecent(event, now) && IsSameEvent(finding, event.finding));
+    has_same_event =
+        has_same_event || (IsRecent(event, now) && IsSameEvent(finding, event.finding));
     if (!event.ended) impact = std::max(impact, ImpactOf(event.finding));
   }
-  if (!belongs && !has_it) return std::nullopt;
-  // The newest failure is the one that uses up the tolerance.
-  return std::tuple(has_it && finding.cause != Cause::kNoTolerance, impact, incident.began);
+  if (!belongs && !has_same_event) return std::nullopt;
+  // A loss of fault tolerance belongs to the newest failure, even if an older incident had it.
+  return std::tuple(has_same_event && finding.cause != Cause::kNoTolerance, impact, incident.began);
 }
 
 // Returns whether the event is new.
@@ -96,7 +99,7 @@ bool AddEvent(Incident& incident, const Finding& finding, WallTime now) {
     if (finding.severity >= known->finding.severity) known->finding = finding;
     return false;
   }
-  if (events.size() >= kEventsOfAnIncident) {
+  if (events.size() >= kEventsPerIncidentMax) {
     // Keep how the incident began, and its latest events, which show whether it is flapping.
     const auto oldest = std::find_if(events.begin() + kFirstEventsKept, events.end(),
                                      [](const Event& event) { return event.ended.has_value(); });
@@ -130,14 +133,14 @@ bool IsSymptom(const Finding& finding) {
 
 std::size_t IncidentLog::Assign(const Finding& finding, WallTime now) {
   std::size_t best = incidents_.size();
-  std::optional<std::tuple<bool, int, WallTime>> best_rate;
+  std::optional<std::tuple<bool, int, WallTime>> best_score;
   for (std::size_t i = 0; i < incidents_.size(); ++i) {
-    const auto rate = RateIncident(incidents_[i], finding, now);
-    if (!rate || rate < best_rate) continue;
+    const auto score = ScoreIncident(incidents_[i], finding, now);
+    if (!score || score < best_score) continue;
     best = i;
-    best_rate = rate;
+    best_score = score;
   }
-  if (!best_rate) {
+  if (!best_score) {
     const auto millis = std::chrono::floor<Milliseconds>(now.time_since_epoch()).count();
     incidents_.push_back({.id = std::to_string(millis) + "-" + std::to_string(best),
                           .began = finding.since.value_or(now)});
@@ -177,7 +180,7 @@ void IncidentLog::Add(const Verdict& verdict, WallTime now) {
   // Short incidents, such as restarts, must not push out the long ones.
   while (incidents_.size() > kIncidentsKept) {
     const auto least = std::ranges::min_element(incidents_, {}, [&](const Incident& each) {
-      const bool is_over = each.ended && now - *each.ended >= kReturnsWithin;
+      const bool is_over = each.ended && now - *each.ended >= kRecurrenceWindow;
       return std::tuple(!is_over, each.seen - each.began >= std::chrono::minutes(1), each.began);
     });
     if (!least->ended) break;

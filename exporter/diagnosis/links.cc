@@ -1,4 +1,4 @@
-// The links between the members, as each member's page shows them.
+// Detects network partitions between members, from the peer traffic in each member's metrics.
 #include <algorithm>
 #include <cmath>
 #include <utility>
@@ -14,33 +14,33 @@ namespace {
 
 // A member needs a moment after its start to connect to its peers.
 constexpr double kConnectSeconds = 5;
-// The pages of two members are not read at exactly the same moment.
+// The metrics of two members are not read at exactly the same moment.
 constexpr Milliseconds kReadingSkew{250};
 
 // Whether `from` has lost its connection to `to`, although both were running.
-bool HasLost(const ObservedMember& from, const ObservedMember& to) {
+bool IsDisconnected(const ObservedMember& from, const ObservedMember& to) {
   if (from.metrics() == nullptr || from.metrics()->Peer(to.member.id).is_active) return false;
   const WallTime read = from.readings->attempt().time;
   return WasRunning(from, read) && WasRunning(to, read);
 }
 
-// The same in two readings, because a member that was only paused looks alike for a moment.
-bool HasLostTwice(const ObservedMember& from, const ObservedMember& to) {
-  if (!HasLost(from, to)) return false;
+// Requires two readings, because a member that was only paused briefly looks disconnected too.
+bool IsDisconnectedInTwoReadings(const ObservedMember& from, const ObservedMember& to) {
+  if (!IsDisconnected(from, to)) return false;
   const std::optional<Interval> recent = from.readings->Recent();
   return recent && !recent->before.Peer(to.member.id).is_active;
 }
 
-// Each of the two streams to a peer carries a heartbeat of its own every 5/3 s, also while raft is
-// frozen. The sizes were measured with etcd 3.4 to 3.7.
+// Returns the most bytes that stream heartbeats can account for. Each of the two streams to a peer
+// sends one every 5/3 s, even while Raft is frozen. The sizes were measured with etcd 3.4 to 3.7.
 double StreamHeartbeatBytes(const MemberVerdict& sender, Nanoseconds span) {
   const std::string version = sender.status ? sender.status->version : "";
   const double size = VersionAtLeast(version, 3, 7) ? 2 : VersionAtLeast(version, 3, 6) ? 20 : 30;
   return 2 * size * (std::floor(ToSeconds(span + kReadingSkew) / 1.66) + 1);
 }
 
-// Whether `from` has sent raft messages of which none has arrived. Newer versions of etcd need
-// minutes to notice that a network drops the packets of a connection.
+// Whether `from` has sent Raft messages and none has arrived. Newer versions of etcd take minutes
+// to notice that the network drops a connection's packets.
 bool LosesMessages(const ObservedMember& from, const ObservedMember& to) {
   if (from.metrics() == nullptr || to.metrics() == nullptr) return false;
   const std::optional<Interval> silence =
@@ -68,8 +68,8 @@ bool WasConnected(const ObservedMember& peer, const std::optional<Interval>& int
          interval->before.Peer(member_id).is_active && interval->now.Peer(member_id).is_active;
 }
 
-Finding DescribeCut(const Context& context, const ObservedMember& observed,
-                    const std::vector<const ObservedMember*>& peers) {
+Finding DescribePartition(const Context& context, const ObservedMember& observed,
+                          const std::vector<const ObservedMember*>& peers) {
   std::optional<Finding> finding = FindExpiredCertificate(context, observed);
   std::vector<std::string> names;
   for (const ObservedMember* peer : peers) {
@@ -77,13 +77,13 @@ Finding DescribeCut(const Context& context, const ObservedMember& observed,
     if (!finding) finding = FindExpiredCertificate(context, *peer);
   }
   std::ranges::sort(names, ComesBefore);
-  const std::string cut = names.size() == 1 ? "its link to " + names.front() + " is down"
-                                            : "its links to " + Join(names, " and ") + " are down";
+  const std::string text = names.size() == 1 ? "its link to " + names.front() + " is down"
+                                             : "its links to " + Join(names, " and ") + " are down";
   if (finding) {
-    finding->found = cut + ", because " + finding->found;
+    finding->found = text + ", because " + finding->found;
   } else {
     finding =
-        Finding{.cause = Cause::kLinkCut, .found = cut, .advice = FirstStepFor(Cause::kLinkCut)};
+        Finding{.cause = Cause::kLinkCut, .found = text, .advice = FirstStepFor(Cause::kLinkCut)};
   }
   finding->peer = Join(names, ",");
   return *finding;
@@ -98,22 +98,23 @@ bool WasRunning(const ObservedMember& observed, WallTime time) {
 }
 
 std::optional<Finding> FindPartition(const Context& context, const ObservedMember& observed) {
-  // A slow disk delays the page, so its counters cannot be compared with those of other members.
-  const auto is_late = [&](const ObservedMember& each) {
+  // A slow disk delays a member's metrics, so its counters cannot be compared with its peers'.
+  const auto has_delayed_metrics = [&](const ObservedMember& each) {
     return HasFinishedSlowWrites(each) || FindSlowDisk(context, each);
   };
-  const auto is_cut = [&](const ObservedMember& from, const ObservedMember& to) {
-    return HasLost(from, to) || (!is_late(from) && !is_late(to) && LosesMessages(from, to));
+  const auto is_partitioned = [&](const ObservedMember& from, const ObservedMember& to) {
+    return IsDisconnected(from, to) ||
+           (!has_delayed_metrics(from) && !has_delayed_metrics(to) && LosesMessages(from, to));
   };
   std::vector<const ObservedMember*> peers;
   for (const ObservedMember& other : context.members) {
     if (&other == &observed || !other.member.listed || !other.was_checked() ||
         other.member.is_hidden)
       continue;
-    if (is_cut(observed, other) || is_cut(other, observed)) peers.push_back(&other);
+    if (is_partitioned(observed, other) || is_partitioned(other, observed)) peers.push_back(&other);
   }
-  if (!peers.empty()) return DescribeCut(context, observed, peers);
-  // Open connections outlive the certificate, so it explains only a member that has none.
+  if (!peers.empty()) return DescribePartition(context, observed, peers);
+  // Open connections survive the certificate's expiry, so blame it only if the member has none.
   const bool has_peer = observed.metrics() != nullptr &&
                         std::ranges::any_of(observed.metrics()->peers,
                                             [](const auto& peer) { return peer.second.is_active; });
@@ -175,12 +176,14 @@ bool ReceivesRaftMessages(const ObservedMember& peer, std::uint64_t member_id, S
          recent->now.Peer(member_id).received_bytes > recent->before.Peer(member_id).received_bytes;
 }
 
-// etcd counts these heartbeats without their sender, so they vouch only for all connected peers.
+// etcd does not count stream heartbeats by sender, so they show that this member is running only if
+// they add up to what all connected peers should send.
 bool ReceivesStreamHeartbeats(const ObservedMember& follower, std::uint64_t member_id,
                               SteadyTime since) {
   const auto connected = static_cast<double>(std::ranges::count_if(
       follower.metrics()->peers, [](const auto& peer) { return peer.second.is_active; }));
-  // Each stream can have one heartbeat more or less, which must not add up to half a peer's.
+  // Each stream's count can be off by one. The span must be long enough that these errors stay
+  // below half of one peer's heartbeats.
   const Seconds span_min(connected > 2 ? 15 : 10);
   const std::optional<Interval> trailing = follower.readings->Trailing(span_min);
   if (!WasConnected(follower, trailing, member_id, since) || trailing->span < span_min)
@@ -195,9 +198,9 @@ bool ReceivesStreamHeartbeats(const ObservedMember& follower, std::uint64_t memb
          received >= (connected - 0.5) * sent;
 }
 
-// The member with the most cut links is named first, and no link is reported twice.
+// Reports the member with the most broken links first, and each link only once.
 void CheckLinks(const Context& context) {
-  std::vector<std::pair<const ObservedMember*, std::vector<const ObservedMember*>>> cuts;
+  std::vector<std::pair<const ObservedMember*, std::vector<const ObservedMember*>>> partitions;
   const auto works = [](const ObservedMember& each) {
     return each.member.listed && each.member.works();
   };
@@ -205,23 +208,25 @@ void CheckLinks(const Context& context) {
     std::vector<const ObservedMember*> peers;
     for (const ObservedMember& other : context.members) {
       if (&other == &observed || !works(observed) || !works(other)) continue;
-      if (HasLostTwice(observed, other) || HasLostTwice(other, observed)) peers.push_back(&other);
+      if (IsDisconnectedInTwoReadings(observed, other) ||
+          IsDisconnectedInTwoReadings(other, observed))
+        peers.push_back(&other);
     }
-    if (!peers.empty()) cuts.emplace_back(&observed, std::move(peers));
+    if (!peers.empty()) partitions.emplace_back(&observed, std::move(peers));
   }
-  std::ranges::sort(cuts, [](const auto& one, const auto& other) {
+  std::ranges::sort(partitions, [](const auto& one, const auto& other) {
     if (one.second.size() != other.second.size()) return one.second.size() > other.second.size();
     return ComesBefore(one.first->member.Label(), other.first->member.Label());
   });
-  for (const auto& [observed, peers] : cuts) {
+  for (const auto& [observed, peers] : partitions) {
     if (peers.empty()) continue;
-    Finding finding = DescribeCut(context, *observed, peers);
+    Finding finding = DescribePartition(context, *observed, peers);
     finding.found = "is serving clients, but " + finding.found;
     finding.alert = "EtcdMemberAtRisk";
     for (const ObservedMember* peer : peers)
       context.verdict.cut_links.emplace_back(observed->member.id, peer->member.id);
     context.Add(*observed, std::move(finding));
-    for (auto& each : cuts) std::erase(each.second, observed);
+    for (auto& each : partitions) std::erase(each.second, observed);
   }
 }
 

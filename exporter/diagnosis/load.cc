@@ -1,4 +1,5 @@
-// What clients and the machine do to a member: requests, leaks, memory, descriptors and the clock.
+// Checks the load on a member and its resources: requests, leaks, memory, file descriptors and the
+// clock.
 #include <algorithm>
 #include <utility>
 
@@ -13,31 +14,32 @@ namespace {
 using Metrics = etcd::MemberMetrics;
 
 constexpr const char* kAtRisk = "EtcdMemberAtRisk";
-constexpr double kLargeAnswerBytes = 1e6;
+constexpr double kLargeResponseBytes = 1e6;
 constexpr double kHeapShare = 0.9;
-constexpr Seconds kRestartRemembered{900};
-constexpr double kFarSeconds = 0.03;
+constexpr Seconds kOomSuspicionWindow{900};
+constexpr double kDistantRoundTripSeconds = 0.03;
 constexpr double kCriticalFailureFactor = 5;
 
 bool HasManySlowRequests(const Context& context, const Interval& interval) {
   return interval.Rate(&Metrics::slow_requests) * 60 > context.limits().slow_requests_per_minute;
 }
 
-// etcd counts the wait for the quorum as a part of each read, so distance makes every read slow.
+// etcd includes the round trip to a quorum in the duration of a read, so every read on a distant
+// member counts as slow.
 bool IsFarFromQuorum(const Context& context, const Interval& window) {
   int near = 1;
   for (const auto& [id, peer] : window.now.peers) {
     const MemberVerdict* member = context.verdict.Find(id);
     if (member == nullptr || !member->is_voter()) continue;
     const bool is_far =
-        (peer.round_trips - window.before.Peer(id).round_trips).Mean() > kFarSeconds;
+        (peer.round_trips - window.before.Peer(id).round_trips).Mean() > kDistantRoundTripSeconds;
     if (is_far && id == context.verdict.leader_id) return true;
     if (!is_far) ++near;
   }
   return !window.now.peers.empty() && near <= context.verdict.voters / 2;
 }
 
-// A slow disk makes all requests slow. Expensive reads also send much data.
+// Tells expensive reads from a slow disk, which also slows requests, by the size of the responses.
 std::optional<Finding> FindExpensiveRequests(const Context& context,
                                              const ObservedMember& observed) {
   // A command's readings are a second apart, which can be too short for two such requests.
@@ -47,7 +49,7 @@ std::optional<Finding> FindExpensiveRequests(const Context& context,
   const double bytes = recent->Increase(&Metrics::sent_bytes);
   const bool is_expensive = slow >= 2 && HasManySlowRequests(context, *recent) &&
                             recent->Increase(&Metrics::ranges) >= slow &&
-                            bytes >= slow * kLargeAnswerBytes;
+                            bytes >= slow * kLargeResponseBytes;
   if (!is_expensive) return std::nullopt;
   return Finding{.cause = Cause::kExpensiveRequests,
                  .found = "is probably serving expensive reads: in " + Span(recent->span) + ", " +
@@ -67,14 +69,15 @@ etcd::CallMetrics CallsWithin(const Interval& interval, const std::string& metho
   return {now.all - before.all, now.failed - before.failed, now.durations - before.durations};
 }
 
-// Returns the worst finding about a method. A burst of errors that is over stays a warning.
-std::optional<Finding> FindBadCalls(const Context& context, const Interval& window,
-                                    const Interval& recent) {
+// Returns the worst finding about any gRPC method. A burst of errors that has ended is only a
+// warning.
+std::optional<Finding> FindGrpcProblem(const Context& context, const Interval& window,
+                                       const Interval& recent) {
   std::optional<Finding> found;
   for (const auto& [method, unused] : window.now.calls) {
     const etcd::CallMetrics calls = CallsWithin(window, method);
-    // Clients with a user name call Authenticate also where authentication is off. A client that
-    // waits for a lock or an election gives its call up by design.
+    // Clients with a user name call Authenticate even if authentication is disabled. Clients that
+    // wait for a lock or an election routinely cancel their calls.
     const bool fails_by_design =
         method == "Authenticate" || method == "Lock" || method == "Campaign";
     if (calls.all / ToSeconds(window.span) <= kCallsPerSecondMin || fails_by_design) continue;
@@ -109,12 +112,12 @@ std::optional<Finding> FindBadCalls(const Context& context, const Interval& wind
   return found;
 }
 
-// The conditions of the alerts on etcd's own metrics. One finding is enough for one member.
-std::optional<Finding> FindBadRequests(const Context& context, const ObservedMember& observed) {
+// Applies the conditions of the alerts on etcd's own metrics, and returns the first that matches.
+std::optional<Finding> FindRequestProblem(const Context& context, const ObservedMember& observed) {
   const std::optional<Interval> window = observed.readings->Window();
   const std::optional<Interval> trailing = observed.readings->Trailing();
   std::optional<Finding> calls =
-      window ? FindBadCalls(context, *window, observed.readings->Recent().value_or(*window))
+      window ? FindGrpcProblem(context, *window, observed.readings->Recent().value_or(*window))
              : std::nullopt;
   if (calls && calls->alert == "EtcdGrpcErrorsHigh") return calls;
   if (auto expensive = FindExpensiveRequests(context, observed)) return expensive;
@@ -143,7 +146,7 @@ std::optional<Finding> FindBadRequests(const Context& context, const ObservedMem
   return calls;
 }
 
-// A watcher that begins in the past is behind for a moment, so two readings must show it.
+// A watcher that starts at an old revision lags briefly, so several readings must show the lag.
 void CheckWatchers(const Context& context, const ObservedMember& observed) {
   const std::optional<Interval> recent = observed.readings->Recent();
   const std::optional<Interval> trailing = observed.readings->Trailing();
@@ -185,7 +188,7 @@ void CheckLeak(const Context& context, const ObservedMember& observed, Cause cau
   context.Add(observed, std::move(finding));
 }
 
-// etcd does not know the memory limit of its machine or container, so a kill leaves only hints.
+// etcd does not report its host's or container's memory limit, so an OOM kill must be inferred.
 std::optional<Finding> FindLowMemory(const Context& context, const ObservedMember& observed) {
   Finding finding{
       .cause = Cause::kMemoryLow, .advice = FirstStepFor(Cause::kMemoryLow), .alert = kAtRisk};
@@ -201,8 +204,9 @@ std::optional<Finding> FindLowMemory(const Context& context, const ObservedMembe
                        !observed.readings->attempt().was_connected;
   const std::optional<MemoryGrowth> growth =
       is_gone ? observed.readings->SteepMemoryGrowth() : observed.readings->growth_before_restart();
-  if (!growth || context.evidence.view.began - growth->at > kRestartRemembered) return std::nullopt;
-  // An orderly restart after a heavy load looks the same, so a member that is back gets no alert.
+  if (!growth || context.evidence.view.began - growth->at > kOomSuspicionWindow)
+    return std::nullopt;
+  // A clean restart after heavy load looks the same, so a member that is back raises no alert.
   if (!is_gone)
     finding = {.cause = finding.cause, .severity = Severity::kNote, .advice = finding.advice};
   finding.found = "may have been OOM-killed: before it exited, its memory grew from " +
@@ -210,8 +214,8 @@ std::optional<Finding> FindLowMemory(const Context& context, const ObservedMembe
   return finding;
 }
 
-void CheckFiles(const Context& context, const ObservedMember& observed) {
-  // A member without descriptors cannot send its page any more, so the last reading counts.
+void CheckFileDescriptors(const Context& context, const ObservedMember& observed) {
+  // A member that is out of file descriptors cannot serve its metrics, so use the last reading.
   const etcd::MetricsReading& last = *observed.readings->last();
   const Metrics& metrics = *last.metrics;
   if (!(metrics.open_files * 100 > context.limits().descriptors_percent * metrics.files_max) ||
@@ -226,16 +230,17 @@ void CheckFiles(const Context& context, const ObservedMember& observed) {
 }
 
 void CheckClocks(const Context& context) {
-  const auto is_off = [](const ObservedMember& observed) {
+  const auto is_skewed = [](const ObservedMember& observed) {
     return observed.member.figures.clock_offset.value_or(Seconds(0)) != Seconds(0);
   };
-  const auto off = std::ranges::count_if(context.members, is_off);
-  const bool are_all_off =
-      off > 1 && off == std::ranges::count_if(context.members, [](const ObservedMember& each) {
-                   return each.member.figures.clock_offset.has_value();
-                 });
+  const auto skewed = std::ranges::count_if(context.members, is_skewed);
+  const bool are_all_skewed =
+      skewed > 1 &&
+      skewed == std::ranges::count_if(context.members, [](const ObservedMember& each) {
+        return each.member.figures.clock_offset.has_value();
+      });
   for (const ObservedMember& observed : context.members) {
-    if (!is_off(observed) || observed.is_foreign) continue;
+    if (!is_skewed(observed) || observed.is_foreign) continue;
     const Seconds offset = *observed.member.figures.clock_offset;
     context.Add(
         observed,
@@ -243,7 +248,7 @@ void CheckClocks(const Context& context) {
          .found =
              "has a clock that is at least " + Span(std::chrono::abs(offset)) +
              (offset > Seconds(0) ? " ahead of" : " behind") + " this host" +
-             (are_all_off ? ". All members differ, so this host's clock is probably wrong" : ""),
+             (are_all_skewed ? ". All members differ, so this host's clock is probably wrong" : ""),
          .advice = FirstStepFor(Cause::kClockOff),
          .alert = kAtRisk});
   }
@@ -256,9 +261,9 @@ void CheckLoad(const Context& context) {
   for (const ObservedMember& observed : context.members) {
     if (!observed.member.figures.read || observed.is_foreign) continue;
     if (auto finding = FindLowMemory(context, observed)) context.Add(observed, *std::move(finding));
-    CheckFiles(context, observed);
+    CheckFileDescriptors(context, observed);
     if (observed.metrics() == nullptr || !observed.member.works()) continue;
-    if (auto finding = FindBadRequests(context, observed))
+    if (auto finding = FindRequestProblem(context, observed))
       context.Add(observed, *std::move(finding));
     CheckWatchers(context, observed);
     CheckLeak(context, observed, Cause::kWatchersGrow, observed.readings->watchers());

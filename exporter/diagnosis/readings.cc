@@ -16,7 +16,7 @@ constexpr Seconds kSparseSpacing{50};
 constexpr Milliseconds kIntervalMin{500};
 constexpr Seconds kRecentMax{60};
 constexpr std::size_t kRestartsKept = 100;
-constexpr double kClearChange = 0.05;
+constexpr double kSignificantChange = 0.05;
 constexpr double kSteepBytes = 200e6;
 
 bool IsSameProcess(const etcd::MemberMetrics& before, const etcd::MemberMetrics& now) {
@@ -26,13 +26,13 @@ bool IsSameProcess(const etcd::MemberMetrics& before, const etcd::MemberMetrics&
   return before.member_id == now.member_id && !has_restarted;
 }
 
-// Keeps the newest readings, one for each second of the last half minute, and about one for each
-// minute before that. In an incident, the newest readings alone can lie within one slow sync.
+// Keeps the newest readings, one per second for the last half minute, and about one per minute
+// before that. During an incident, the newest readings alone can all fall within one slow fsync.
 void Downsample(std::deque<etcd::MetricsReading>& readings) {
   auto each = std::next(readings.begin());
   while (readings.end() - each > kNewestKept) {
-    const bool is_young = readings.back().finished - each->finished <= kDenseSpan;
-    const Seconds spacing = is_young ? kDenseSpacing : kSparseSpacing;
+    const bool is_recent = readings.back().finished - each->finished <= kDenseSpan;
+    const Seconds spacing = is_recent ? kDenseSpacing : kSparseSpacing;
     const bool is_too_close = each->finished - std::prev(each)->finished < spacing;
     each = is_too_close ? readings.erase(each) : std::next(each);
   }
@@ -41,13 +41,14 @@ void Downsample(std::deque<etcd::MetricsReading>& readings) {
 }  // namespace
 
 void Growth::Add(double value, SteadyTime at) {
-  const bool continues = value >= mark * (1 - kClearChange) && at - marked < std::chrono::hours(1);
+  const bool continues =
+      value >= mark * (1 - kSignificantChange) && at - marked < std::chrono::hours(1);
   if (!continues) {
     *this = {.from = value, .now = value, .mark = value, .since = at, .marked = at, .level = level};
     return;
   }
   now = value;
-  if (value <= mark * (1 + kClearChange)) return;
+  if (value <= mark * (1 + kSignificantChange)) return;
   mark = value;
   marked = at;
   ++rises;
@@ -74,7 +75,7 @@ void MetricsHistory::Add(const etcd::MetricsReading& reading) {
   const etcd::MemberMetrics& now = *reading.metrics;
   if (!kept_.empty() && !IsSameProcess(*kept_.back().metrics, now)) {
     if (const auto growth = SteepMemoryGrowth()) before_restart_ = growth;
-    // Behind a load balancer, another member answers next.
+    // Behind a load balancer, the response can come from another member, which is not a restart.
     if (kept_.back().metrics->member_id == now.member_id) restarts_.push_back(reading.finished);
     if (restarts_.size() > kRestartsKept) restarts_.pop_front();
     kept_.clear();

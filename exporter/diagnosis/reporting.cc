@@ -8,7 +8,7 @@
 namespace warden::diagnosis {
 namespace {
 
-// Checks with a window of five minutes still see a fault for this long after its end.
+// Checks with a five-minute window still see a problem for this long after it has ended.
 constexpr std::chrono::minutes kAftermath{6};
 // The third scrape at a 15 s interval must count as 30 s later, even if it is a little early.
 constexpr Seconds kScrapeJitter{1};
@@ -27,20 +27,21 @@ bool IsCoveredBy(const AlertCandidate& candidate, const AlertCandidate& other) {
   return other.Rank() >= candidate.Rank();
 }
 
-bool IsAlreadyKnown(const AlertCandidate& candidate, const Incident& incident, WallTime now) {
+bool IsAlreadyReported(const AlertCandidate& candidate, const Incident& incident, WallTime now) {
   const auto covers = [&](const AlertCandidate& other) { return IsCoveredBy(candidate, other); };
   if (std::ranges::any_of(incident.alerts, covers)) return true;
-  // A member that is still down after an outage is no after-effect.
+  // A member that is still down after an outage is a problem of its own, not an after-effect.
   if (ReportsMemberDown(candidate.alert)) return false;
-  // An alert that has ended holds back only lower ranks, because the same fault can return.
+  // A resolved alert suppresses only lower ranks, so that the same problem alerts if it returns.
   return std::ranges::any_of(incident.last_reports, [&](const auto& each) {
     return each.second.rank > candidate.Rank() && IsInAftermath(each.second, now);
   });
 }
 
 bool ShouldReport(const AlertCandidate& candidate, const Incident& incident, WallTime now) {
-  if (!candidate.is_confirmed) return candidate.is_due && !IsAlreadyKnown(candidate, incident, now);
-  // One from before a restart may have been fixed long ago, so its symptom must show again.
+  if (!candidate.is_confirmed)
+    return candidate.is_due && !IsAlreadyReported(candidate, incident, now);
+  // An alert loaded after a restart may be long resolved, so its symptom must be observed again.
   return candidate.reported_since || !candidate.has_cleared;
 }
 
@@ -49,19 +50,19 @@ bool ShouldReport(const AlertCandidate& candidate, const Incident& incident, Wal
 bool ChooseReports(Incident& incident, WallTime now) {
   bool has_confirmed = false;
   for (AlertCandidate& each : incident.alerts) {
-    const AlertDefinition* kind = FindAlertDefinition(each.alert);
-    if (kind == nullptr || !ShouldReport(each, incident, now)) {
+    const AlertDefinition* definition = FindAlertDefinition(each.alert);
+    if (definition == nullptr || !ShouldReport(each, incident, now)) {
       each.reported_since.reset();
       continue;
     }
-    // The clock may have been set back.
+    // The clock may have stepped backwards.
     each.reported_since = std::min(each.reported_since.value_or(now), now);
-    const Seconds delay = DefaultDelay(*kind, each.is_critical);
+    const Seconds delay = DefaultDelay(*definition, each.is_critical);
     if (!each.is_confirmed && now - *each.reported_since >= delay - kScrapeJitter) {
       each.is_confirmed = true;
       has_confirmed = true;
     }
-    if (each.is_confirmed) incident.last_reports[kind->name] = {each.Rank(), now};
+    if (each.is_confirmed) incident.last_reports[definition->name] = {each.Rank(), now};
   }
   return has_confirmed;
 }

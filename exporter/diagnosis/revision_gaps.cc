@@ -10,7 +10,7 @@ namespace warden::diagnosis {
 namespace {
 
 constexpr int kConfirmedScore = 3;
-// The margin keeps a confirmed gap through a misleading view.
+// This is above kConfirmedScore, so that one misleading view does not clear a confirmed gap.
 constexpr int kScoreMax = 5;
 
 // The highest Raft index that the member's revision can belong to.
@@ -73,7 +73,7 @@ void RevisionGaps::Compare(const etcd::MemberStatus& member, const etcd::MemberS
 void RevisionGaps::Add(const etcd::ClusterView& view, std::optional<std::uint64_t> cluster_id) {
   if (newest_ && view.began <= *newest_) return;
   newest_ = view.began;
-  // Otherwise, rare misleading views would add up for a member that always lags.
+  // Expire old gaps, or rare misleading views would add up for a member that always lags.
   std::erase_if(gaps_, [&](const RevisionGap& each) { return view.began - each.seen > kWindow; });
   const auto members = etcd::StatusByMember(view, cluster_id);
   for (const auto& [id, member] : members) {

@@ -1,5 +1,5 @@
-// The roster: one entry for each member id, with the endpoint that leads to it and its state.
-// An address only decides where neither an answer nor an earlier reading has an id.
+// Builds the roster: one entry per member ID, with the member's endpoint and state. Endpoints are
+// matched by address only if neither a response nor an earlier reading has a member ID.
 #include <algorithm>
 #include <utility>
 
@@ -15,12 +15,14 @@ namespace {
 
 using etcd::EndpointView;
 
-// A read that had less time than this proves nothing by its time-out.
-constexpr Seconds kFairChance{1};
-constexpr Seconds kClosedMin{10};
+// A timeout is inconclusive if the call had less time than this.
+constexpr Seconds kConclusiveTimeoutMin{1};
+constexpr Seconds kPortClosedMin{10};
 
-// How good the endpoint is as a source of facts about the member; 0 if it leads elsewhere.
-int Rate(const Context& context, const etcd::Member& member, const EndpointView& endpoint) {
+// Scores the endpoint as a source of information about the member: 3 or more if it reported the
+// member's ID, 2 if it responded without an ID, 1 if it did not respond, and 0 if it is unrelated.
+int ScoreEndpoint(const Context& context, const etcd::Member& member,
+                  const EndpointView& endpoint) {
   if (const auto identity = etcd::IdentityOf(endpoint)) {
     if (identity->cluster_id != context.verdict.cluster_id || identity->member_id != member.id) {
       return 0;
@@ -28,9 +30,9 @@ int Rate(const Context& context, const etcd::Member& member, const EndpointView&
     return 3 + (endpoint.status.ok() ? 1 : 0) + (endpoint.read && endpoint.read->ok() ? 2 : 0);
   }
   const MetricsHistory* readings = context.ReadingsOf(endpoint);
-  const bool had_its_page = readings != nullptr && readings->last() != nullptr &&
-                            readings->last()->metrics->member_id == member.id;
-  if (!had_its_page && !etcd::Advertises(member, endpoint)) return 0;
+  const bool served_its_metrics = readings != nullptr && readings->last() != nullptr &&
+                                  readings->last()->metrics->member_id == member.id;
+  if (!served_its_metrics && !etcd::Advertises(member, endpoint)) return 0;
   return endpoint.has_answered || etcd::IsAnswered(endpoint.status) ? 2 : 1;
 }
 
@@ -40,17 +42,19 @@ MemberState StateWithoutStatus(const Context& context, const ObservedMember& obs
   if (error.reason == etcd::Reason::kCanceled) return MemberState::kUnknown;
   // Metrics show that the process is alive, but on a separate port, not that clients can reach it.
   // A reading from before the view says nothing, because the process may have frozen since.
-  const bool has_page =
+  const bool has_fresh_metrics =
       observed.metrics() != nullptr &&
       observed.readings->attempt().finished >= context.evidence.view.began &&
       (observed.readings->attempt().is_at_client_port || endpoint_view.is_connected);
-  // The daemon knows the voters, so it sends their other calls without waiting for Status.
-  const bool answers_daemon =
+  // The daemon knows the voting members, so it sends its other calls without waiting for Status.
+  const bool responds_to_daemon =
       observed.daemon_call != nullptr && observed.daemon_call->answers_other_calls;
-  if (!etcd::SaysNoAnswer(error) || !(endpoint_view.has_answered || has_page || answers_daemon)) {
+  if (!etcd::SaysNoAnswer(error) ||
+      !(endpoint_view.has_answered || has_fresh_metrics || responds_to_daemon)) {
     return MemberState::kUnreachable;
   }
-  return endpoint_view.status.duration < kFairChance ? MemberState::kUnknown : MemberState::kFails;
+  return endpoint_view.status.duration < kConclusiveTimeoutMin ? MemberState::kUnknown
+                                                               : MemberState::kFails;
 }
 
 MemberState StateOf(const Context& context, const ObservedMember& observed) {
@@ -60,7 +64,7 @@ MemberState StateOf(const Context& context, const ObservedMember& observed) {
   if (status && status->leader_id == 0 && !context.verdict.is_kine) return MemberState::kFails;
   if (!endpoint_view.read) return MemberState::kUnknown;
   if (endpoint_view.read->ok()) {
-    // A learner reads without the others, so its read does not show that it follows them.
+    // A learner serves only serializable reads, so success does not show that it has caught up.
     const bool is_behind = status && status->is_learner && observed.member.lag > kLagEntries;
     return is_behind ? MemberState::kFails : MemberState::kWorks;
   }
@@ -74,8 +78,8 @@ MemberState StateOf(const Context& context, const ObservedMember& observed) {
     case etcd::Reason::kUnimplemented:
       return MemberState::kUnknown;
     case etcd::Reason::kTimeout:
-      return endpoint_view.read->duration < kFairChance ? MemberState::kUnknown
-                                                        : MemberState::kFails;
+      return endpoint_view.read->duration < kConclusiveTimeoutMin ? MemberState::kUnknown
+                                                                  : MemberState::kFails;
     default:
       return MemberState::kFails;
   }
@@ -129,7 +133,8 @@ void AddMember(Context& context, MemberVerdict member, const EndpointView* endpo
   added.quota = etcd::ResolveQuota(quota, context.evidence.configured_quota);
 }
 
-// Returns the silent endpoints that may be aliases of listed members. They get no entry yet.
+// Adds the members and the unmatched endpoints. Unresponsive endpoints that may be aliases of
+// listed members are returned instead of being added.
 std::vector<const EndpointView*> MatchEndpoints(Context& context, const etcd::MemberList& members) {
   const std::vector<EndpointView>& endpoints = context.evidence.view.endpoints;
   // Each ObservedMember refers to an element of this vector, so it must not reallocate.
@@ -137,14 +142,14 @@ std::vector<const EndpointView*> MatchEndpoints(Context& context, const etcd::Me
   std::vector<bool> is_matched(endpoints.size());
   for (const etcd::Member& member : members) {
     const EndpointView* best = nullptr;
-    int best_rate = 0;
+    int best_score = 0;
     for (std::size_t i = 0; i < endpoints.size(); ++i) {
-      const int rate = Rate(context, member, endpoints[i]);
-      // Members can advertise the same URL, but one answer proves only one member.
-      if (rate == 0 || (rate == 2 && is_matched[i])) continue;
+      const int score = ScoreEndpoint(context, member, endpoints[i]);
+      // Members can advertise the same URL, but one response can come from only one of them.
+      if (score == 0 || (score == 2 && is_matched[i])) continue;
       if (etcd::IsAmbiguousRefusal(endpoints[i], members)) continue;
       is_matched[i] = true;
-      if (rate > std::exchange(best_rate, std::max(best_rate, rate))) best = &endpoints[i];
+      if (score > std::exchange(best_score, std::max(best_score, score))) best = &endpoints[i];
     }
     const std::string urls = best == nullptr ? Join(member.client_urls, ",") : "";
     AddMember(context, {.id = member.id, .endpoint = urls, .listed = member}, best);
@@ -161,7 +166,7 @@ std::vector<const EndpointView*> MatchEndpoints(Context& context, const etcd::Me
   return aliases;
 }
 
-// Only members with a leader count, because a member without a connection raises its own term.
+// Ignores the term of a member without a leader, because a partitioned member raises its own term.
 void FindLeaderAndLag(const Context& context) {
   Verdict& verdict = context.verdict;
   std::uint64_t committed = 0;
@@ -183,10 +188,11 @@ void FindLeaderAndLag(const Context& context) {
   }
 }
 
-// The old connection must have worked all the time, or a restart would look the same.
-bool TakesNoConnections(const Context& context, const ObservedMember& observed) {
+// An existing connection must have worked throughout, or a restart would look the same.
+bool AreNewConnectionsFailing(const Context& context, const ObservedMember& observed) {
   if (observed.readings == nullptr || !observed.readings->closed()) return false;
-  // A command has no old connection, so it relies on the daemon's. Its own success refutes that.
+  // A command has no existing connection, so it relies on the daemon's evidence, unless its own new
+  // connection has succeeded.
   const bool is_command = context.evidence.daemon_calls != nullptr;
   if (observed.member.state != (is_command ? MemberState::kUnreachable : MemberState::kWorks))
     return false;
@@ -194,13 +200,13 @@ bool TakesNoConnections(const Context& context, const ObservedMember& observed) 
   const auto& working = context.evidence.history->working_since;
   const auto since = working.find(observed.endpoint_view->endpoint.url);
   return since != working.end() &&
-         closed.until - std::max(since->second, closed.from) >= kClosedMin;
+         closed.until - std::max(since->second, closed.from) >= kPortClosedMin;
 }
 
 void SetState(const Context& context, ObservedMember& observed) {
   MemberVerdict& member = observed.member;
   member.state = StateOf(context, observed);
-  observed.takes_no_connections = TakesNoConnections(context, observed);
+  observed.takes_no_connections = AreNewConnectionsFailing(context, observed);
   if (observed.takes_no_connections) member.state = MemberState::kFails;
   member.answers =
       member.state == MemberState::kFails || etcd::IsAnswered(observed.endpoint_view->status);
@@ -213,13 +219,13 @@ bool IsLoopbackUrl(const std::string& url) {
                      address->host.starts_with("127."));
 }
 
-// k0s lets each member serve only the clients on its own machine.
-bool IsHiddenByDesign(const etcd::Member& member) {
+// On k0s, each member serves only the clients on its own host.
+bool ServesOnlyLoopback(const etcd::Member& member) {
   return !member.client_urls.empty() && std::ranges::all_of(member.client_urls, IsLoopbackUrl) &&
          std::ranges::none_of(member.peer_urls, IsLoopbackUrl);
 }
 
-bool WillBeDialled(const Evidence& evidence, const etcd::Member& member) {
+bool WillBeDiscovered(const Evidence& evidence, const etcd::Member& member) {
   std::vector<config::Endpoint> configured;
   for (const EndpointView& each : evidence.view.endpoints) {
     if (!each.discovered) configured.push_back(each.endpoint);
@@ -227,7 +233,7 @@ bool WillBeDialled(const Evidence& evidence, const etcd::Member& member) {
   return evidence.discovers && !etcd::DiscoveredEndpoints({member}, configured).empty();
 }
 
-// These endpoints get no row, so a typo in one of them would otherwise go unmentioned.
+// These endpoints have no roster entry, so a typo in one would otherwise go unnoticed.
 void NoteAliases(const Context& context, const std::vector<const EndpointView*>& aliases) {
   if (aliases.empty()) return;
   std::vector<std::string> urls;
@@ -260,10 +266,10 @@ bool HasLoopbackMetrics(const Context& context, const ObservedMember& observed) 
   if (observed.readings == nullptr) return false;
   const etcd::MetricsReading& attempt = observed.readings->attempt();
   if (attempt.metrics.ok() || !attempt.is_at_client_port || !attempt.was_connected) return false;
-  return std::ranges::any_of(context.members, [](const ObservedMember& own) {
-    if (own.metrics() == nullptr || own.readings->attempt().is_at_client_port) return false;
-    const std::string& page = own.readings->attempt().url;
-    return IsLoopbackUrl(page.substr(0, page.rfind('/')));
+  return std::ranges::any_of(context.members, [](const ObservedMember& local) {
+    if (local.metrics() == nullptr || local.readings->attempt().is_at_client_port) return false;
+    const std::string& metrics_url = local.readings->attempt().url;
+    return IsLoopbackUrl(metrics_url.substr(0, metrics_url.rfind('/')));
   });
 }
 
@@ -277,7 +283,7 @@ void FindMembers(Context& context) {
   const etcd::MemberList& members = is_given ? *evidence.members : agreed;
   const auto aliases = MatchEndpoints(context, members);
   FindLeaderAndLag(context);
-  // Each silent member without a configured endpoint accounts for one of the possible aliases.
+  // Each unresponsive member without a configured endpoint accounts for one possible alias.
   auto unidentified = std::ssize(aliases);
   for (ObservedMember& observed : context.members) {
     if (observed.endpoint_view == nullptr) continue;
@@ -289,30 +295,30 @@ void FindMembers(Context& context) {
   for (const ObservedMember& observed : context.members) {
     MemberVerdict& member = observed.member;
     if (observed.endpoint_view != nullptr) continue;
-    const MemberState for_peers = AskPeers(context, member);
-    // Another server may answer at its address. Behind a Service, that is normal.
+    const MemberState state_per_peers = AskPeers(context, member);
+    // Another server may respond at the member's address, which is normal behind a Service.
     const bool is_displaced = std::ranges::any_of(evidence.view.endpoints, [&](const auto& each) {
       if (!etcd::Advertises(*member.listed, each) || etcd::IsAmbiguousRefusal(each, members))
         return false;
       return !etcd::RespondsAtSharedAddress(each, members) ||
-             for_peers == MemberState::kUnreachable;
+             state_per_peers == MemberState::kUnreachable;
     });
-    const bool is_hidden = IsHiddenByDesign(*member.listed);
-    // A silent endpoint may be this member's, or that of a removed member. Do not guess if a peer
-    // is connected to the member, or if its own address is about to be tried.
+    const bool is_hidden = ServesOnlyLoopback(*member.listed);
+    // An unresponsive endpoint may belong to this member or to a removed one. Do not guess if a
+    // peer is connected to the member, or if its own address is about to be tried.
     const bool may_be_down =
-        for_peers != MemberState::kWorks && !WillBeDialled(evidence, *member.listed);
+        state_per_peers != MemberState::kWorks && !WillBeDiscovered(evidence, *member.listed);
     if (member.listed->name.empty() || (is_displaced && !is_hidden) ||
         (may_be_down && unidentified-- > 0)) {
       member.state = MemberState::kUnreachable;
     } else if (is_hidden) {
       member.is_hidden = true;
-      member.state = for_peers;
+      member.state = state_per_peers;
       // A member with a hung disk keeps its connections and their heartbeats.
-      const auto vouches = [&](const ObservedMember& peer) {
+      const auto sees_activity = [&](const ObservedMember& peer) {
         return SeesRaftActivity(peer, member.id);
       };
-      if (member.works() && std::ranges::none_of(context.members, vouches))
+      if (member.works() && std::ranges::none_of(context.members, sees_activity))
         member.state = MemberState::kUnknown;
     }
   }

@@ -1,5 +1,5 @@
-// The processes behind the endpoints: restarts, certificates, and several servers with one member
-// id.
+// Checks the processes behind the endpoints: restarts, certificate expiry, and servers that share a
+// member ID.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -40,8 +40,8 @@ std::string NameInOwnList(const etcd::EndpointView& endpoint) {
   return etcd::MemberName(*endpoint.member_list->value, endpoint.status.value->member_id);
 }
 
-const etcd::MetricsReading* FindOwnPage(const Context& context,
-                                        const etcd::EndpointView& endpoint) {
+const etcd::MetricsReading* FindOwnReading(const Context& context,
+                                           const etcd::EndpointView& endpoint) {
   const MetricsHistory* readings = context.ReadingsOf(endpoint);
   if (readings == nullptr || !readings->attempt().metrics.ok() || !endpoint.status.value)
     return nullptr;
@@ -52,17 +52,18 @@ const etcd::MetricsReading* FindOwnPage(const Context& context,
 // Whether two processes with different start times have run at the same time.
 bool AreTwoProcesses(const etcd::MetricsReading* one, const etcd::MetricsReading* other) {
   if (one == nullptr || other == nullptr) return false;
-  // Linux adds the time of the boot in whole seconds, and this time can move by one.
+  // The start time includes the boot time, which Linux reports in whole seconds and which can shift
+  // by one. Any other difference means two processes.
   const double apart = std::abs(one->metrics->started - other->metrics->started);
   const bool differ = apart > 1.5 || std::abs(apart - std::round(apart)) > 0.005;
-  const auto time_there = [](const etcd::MetricsReading* reading) {
+  const auto remote_time = [](const etcd::MetricsReading* reading) {
     return ToUnixSeconds(reading->time + reading->clock_offset.value_or(Seconds(0)));
   };
-  return differ && std::min(time_there(one), time_there(other)) >
+  return differ && std::min(remote_time(one), remote_time(other)) >
                        std::max(one->metrics->started, other->metrics->started) + 2;
 }
 
-// Separate servers that began with the same settings have the same ids.
+// Servers that were bootstrapped separately with the same settings have the same IDs.
 void CheckDuplicates(const Context& context, const ObservedMember& observed) {
   if (observed.endpoint_view == nullptr || !observed.member.status || !observed.member.listed)
     return;
@@ -74,8 +75,8 @@ void CheckDuplicates(const Context& context, const ObservedMember& observed) {
     const std::string own_name = NameInOwnList(own);
     const std::string other_name = NameInOwnList(other);
     const bool has_other_name = !own_name.empty() && !other_name.empty() && own_name != other_name;
-    const bool run_separately =
-        has_other_name || AreTwoProcesses(FindOwnPage(context, own), FindOwnPage(context, other));
+    const bool run_separately = has_other_name || AreTwoProcesses(FindOwnReading(context, own),
+                                                                  FindOwnReading(context, other));
     const auto relation = etcd::RelateServers(*etcd::IdentityOf(own), *identity, run_separately);
     if (relation == etcd::ServerRelation::kSplitOrClone) urls.push_back(other.endpoint.url);
   }

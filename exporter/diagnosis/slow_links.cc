@@ -1,4 +1,4 @@
-// Links that are slow or lose messages, and the member that they have in common.
+// Finds peer links that are slow or lose messages, and the member that they have in common.
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -36,9 +36,9 @@ double CountLostMessages(const Context& context, const ObservedMember& from,
   return interval->now.Peer(id).send_failures - interval->before.Peer(id).send_failures;
 }
 
-// Looks at five minutes, as the alerts on etcd's own metrics do.
-std::optional<Finding> JudgeLink(const Context& context, const ObservedMember& observed,
-                                 const ObservedMember& other) {
+// Uses a five-minute window, like the alerts on etcd's own metrics.
+std::optional<Finding> CheckLinkQuality(const Context& context, const ObservedMember& observed,
+                                        const ObservedMember& other) {
   const auto window = observed.metrics() == nullptr ? std::nullopt : observed.readings->Window();
   const std::uint64_t id = other.member.id;
   if (!window || !window->before.peers.contains(id) || !window->now.peers.contains(id))
@@ -66,27 +66,27 @@ std::optional<Finding> JudgeLink(const Context& context, const ObservedMember& o
   return finding;
 }
 
-// Has one entry for each pair of members.
+// Returns at most one entry per pair of members.
 std::vector<SlowLink> ListSlowLinks(const Context& context) {
   std::vector<SlowLink> links;
   for (const ObservedMember& from : context.members) {
     for (const ObservedMember& to : context.members) {
       const auto is_pair = [&](const SlowLink& link) { return link.Has(from) && link.Has(to); };
-      const auto is_cut = [&](const auto& cut) {
-        return std::set{cut.first, cut.second} == std::set{from.member.id, to.member.id};
+      const auto is_partitioned = [&](const auto& pair) {
+        return std::set{pair.first, pair.second} == std::set{from.member.id, to.member.id};
       };
       if (&from == &to || !from.member.listed || !from.member.works() || !to.member.listed ||
           !to.member.works() || std::ranges::any_of(links, is_pair) ||
-          std::ranges::any_of(context.verdict.cut_links, is_cut))
+          std::ranges::any_of(context.verdict.cut_links, is_partitioned))
         continue;
-      if (auto finding = JudgeLink(context, from, to))
+      if (auto finding = CheckLinkQuality(context, from, to))
         links.push_back({&from, &to, *std::move(finding)});
     }
   }
   return links;
 }
 
-// Whether the probes of `from` have found `to` slow, in as many readings as there are.
+// Whether any probe from `from` to `to` was slow, within all available readings.
 bool HasSlowProbes(const ObservedMember& from, const ObservedMember& to) {
   const auto known = from.metrics() == nullptr ? std::nullopt : from.readings->Longest();
   const std::uint64_t id = to.member.id;

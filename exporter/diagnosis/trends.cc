@@ -40,11 +40,12 @@ void AddEvents(std::deque<Event>& events, const Verdict& verdict, WallTime now) 
       open->finding = finding;
     }
   }
-  std::size_t left = events.size();
+  std::size_t remaining = events.size();
   std::erase_if(events, [&](const Event& event) {
-    const bool leaves = event.ended && (left > kEventsMax || IsOutdated(*event.ended, now));
-    if (leaves) --left;
-    return leaves;
+    const bool is_dropped =
+        event.ended && (remaining > kEventsMax || IsOutdated(*event.ended, now));
+    if (is_dropped) --remaining;
+    return is_dropped;
   });
 }
 
@@ -68,7 +69,7 @@ void AddSample(std::deque<Sample>& samples, const MemberVerdict& member, WallTim
   samples.back() = sample;
 }
 
-// Keeps, for each endpoint that meets the condition, since when it has done so.
+// Records since when each endpoint has continuously met the condition.
 void TrackSince(std::map<std::string, SteadyTime>& since, const etcd::ClusterView& view,
                 bool (*condition)(const etcd::EndpointView&)) {
   std::map<std::string, SteadyTime> next;
@@ -93,7 +94,7 @@ void Trends::AddElection(const Verdict& verdict, const etcd::ClusterView& view) 
                                   .loser_id = leader_id_,
                                   .winner = winner == nullptr ? "" : winner->Label()});
   } else if (verdict.has_quorum != true) {
-    return;  // only a leader of an older term has answered
+    return;  // the reported leader may be from an older term
   }
   cluster_id_ = verdict.cluster_id;
   leader_id_ = verdict.leader_id;
@@ -150,7 +151,7 @@ void Trends::AddOutages(const Verdict& verdict, const etcd::ClusterView& view) {
       continue;
     }
     if (!member.listed || member.works() || member.is_seen_running) continue;
-    // A check without a result neither starts nor ends an outage.
+    // An inconclusive check neither starts nor ends an outage.
     const std::optional<WallTime> since = DownSince(member.id);
     if (since || member.is_down())
       down[member.id] = std::min(since.value_or(view.started), view.started);

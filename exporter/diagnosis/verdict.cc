@@ -44,7 +44,7 @@ int Verdict::FailureTolerance() const {
   constexpr std::size_t kVotersMax = 15;  // all their subsets are tried
   if (cut_links.empty() || tolerance <= 0) return tolerance;
   if (ids.size() > kVotersMax) return std::max(0, tolerance - static_cast<int>(cut_links.size()));
-  // For each voter, the voters that it reaches, as bits.
+  // For each voting member, a bit mask of the voting members that it can reach.
   const unsigned all = (1U << ids.size()) - 1;
   std::vector<unsigned> reached(ids.size(), all);
   for (const auto& [one, other] : cut_links) {
@@ -84,7 +84,7 @@ bool Verdict::Works(std::uint64_t member_id) const {
 
 bool Verdict::IsHealthy() const {
   const auto is_fine = [](const MemberVerdict& each) {
-    // A follower can never check the other hidden followers, which must not fail every command.
+    // A follower cannot check other loopback-only followers, and that must not fail every command.
     return each.is_healthy() || each.is_obsolete || (each.is_hidden && each.faults.empty());
   };
   return std::ranges::all_of(members, is_fine) && !Has(Cause::kDataLost) &&

@@ -1,4 +1,4 @@
-// A cluster view as a record.
+// Serializes the parts of a cluster view that the diagnosis uses.
 #include "exporter/diagnosis/shared_readings.h"
 
 namespace warden::diagnosis {
@@ -53,8 +53,8 @@ void ListPart(RecordFields& fields, etcd::MemberIdentity& identity) {
   fields("member_id", HexId{identity.member_id});
 }
 
-void ListPart(RecordFields& fields, etcd::ReadProof& proof) {
-  fields("was_refused", proof.was_refused);
+void ListPart(RecordFields& fields, etcd::ReadProof& result) {
+  fields("was_refused", result.was_refused);
 }
 
 void ListPart(RecordFields& fields, etcd::RpcError& error) {

@@ -1,7 +1,7 @@
 // Tells "this host cannot see the member" from "the member is broken", before any member is blamed.
 //
-// Two kinds of evidence count: what failed on our side, and what the member's peers report. A
-// member that they excuse becomes unknown, never healthy. Without such evidence it stays down.
+// It uses two kinds of evidence: failures on this host, and the metrics of the member's peers. If
+// they point to this host, the member's state becomes unknown. Otherwise, it stays down.
 #include <algorithm>
 #include <utility>
 
@@ -22,7 +22,8 @@ struct FailedCall {
   Nanoseconds duration;
 };
 
-// The call that made the member count as down, unless it was one of its responses that did.
+// Returns the failed call that made the member count as down, or nullopt if the reason was
+// something else, such as a missing leader.
 std::optional<FailedCall> FindFailedCall(const ObservedMember& observed) {
   const etcd::EndpointView& view = *observed.endpoint_view;
   if (!observed.member.is_down() || observed.takes_no_connections) return std::nullopt;
@@ -32,7 +33,7 @@ std::optional<FailedCall> FindFailedCall(const ObservedMember& observed) {
   return FailedCall{*view.read->error, view.read->duration};
 }
 
-Cause FindOwnFailure(const ObservedMember& observed, const FailedCall& call) {
+Cause FindObserverFailure(const ObservedMember& observed, const FailedCall& call) {
   const etcd::RpcError& error = call.error;
   const Nanoseconds stall = observed.endpoint_view->observer_stall;
   const bool was_stalled = stall >= kObserverStallMin && 2 * stall >= call.duration;
@@ -44,24 +45,24 @@ Cause FindOwnFailure(const ObservedMember& observed, const FailedCall& call) {
   return Cause::kNone;
 }
 
-// Returns a healthy peer that has heard from the member since this host lost it. Earlier samples
-// would also vouch for a member that has just died.
-const MemberVerdict* FindWitness(const Context& context, const ObservedMember& observed) {
+// Returns a healthy peer that has heard from the member since this host lost contact with it.
+// Earlier samples do not count, because they would also show a member that has just died.
+const MemberVerdict* FindConfirmingPeer(const Context& context, const ObservedMember& observed) {
   if (context.evidence.history == nullptr) return nullptr;
   const auto& silent = context.evidence.history->silent_since;
   const auto known = silent.find(observed.endpoint_view->endpoint.url);
   const SteadyTime lost = known == silent.end() ? context.evidence.view.began : known->second;
   const SteadyTime since = lost - kFirstSampleLead;
 
-  const auto can_tell = [](const ObservedMember& peer) {
+  const auto has_evidence = [](const ObservedMember& peer) {
     return peer.member.works() && peer.metrics() != nullptr && !peer.is_foreign;
   };
   // The leader exchanges Raft messages with every member, which is the better evidence.
   const bool has_leader = std::ranges::any_of(context.members, [&](const ObservedMember& peer) {
-    return can_tell(peer) && peer.member.is_leader;
+    return has_evidence(peer) && peer.member.is_leader;
   });
   for (const ObservedMember& peer : context.members) {
-    if (!can_tell(peer)) continue;
+    if (!has_evidence(peer)) continue;
     if (ReceivesRaftMessages(peer, observed.member.id, since) ||
         (!has_leader && ReceivesStreamHeartbeats(peer, observed.member.id, since)))
       return &peer.member;
@@ -70,39 +71,40 @@ const MemberVerdict* FindWitness(const Context& context, const ObservedMember& o
 }
 
 // Returns the observer's problem that explains why the member appears to be down, or kNone.
-Cause ExplainAbsence(const Context& context, const ObservedMember& observed, const FailedCall& call,
-                     bool has_witness) {
-  const Cause own = FindOwnFailure(observed, call);
-  if (own == Cause::kNone) {
+Cause FindObserverCause(const Context& context, const ObservedMember& observed,
+                        const FailedCall& call, bool is_seen_by_peer) {
+  const Cause observer_cause = FindObserverFailure(observed, call);
+  if (observer_cause == Cause::kNone) {
     const bool cannot_connect = observed.member.state == MemberState::kUnreachable &&
                                 CauseOfSilence(context, observed) == Cause::kNoConnection;
-    return cannot_connect && has_witness ? Cause::kPathBlocked : Cause::kNone;
+    return cannot_connect && is_seen_by_peer ? Cause::kPathBlocked : Cause::kNone;
   }
-  const MemberState for_peers = AskPeers(context, observed.member);
-  if (has_witness || for_peers == MemberState::kWorks) return own;
-  if (for_peers == MemberState::kUnreachable) return Cause::kNone;
+  const MemberState state_per_peers = AskPeers(context, observed.member);
+  if (is_seen_by_peer || state_per_peers == MemberState::kWorks) return observer_cause;
+  if (state_per_peers == MemberState::kUnreachable) return Cause::kNone;
   // A name also stops resolving when its pod is gone, and a dying server drops a handshake. So
   // while others respond, the failure is probably this member's.
   const bool has_response = std::ranges::any_of(context.members, [](const ObservedMember& each) {
     return each.member.answers && !each.is_foreign;
   });
-  return own == Cause::kObserverOverloaded || !has_response ? own : Cause::kNone;
+  return observer_cause == Cause::kObserverOverloaded || !has_response ? observer_cause
+                                                                       : Cause::kNone;
 }
 
 // The metrics are read over new connections, so they notice a DNS outage before gRPC does.
-bool HasLostName(const ObservedMember& observed) {
+bool HasLookupFailed(const ObservedMember& observed) {
   if (observed.readings == nullptr || !observed.readings->attempt().has_lookup_failed) return false;
   const std::string& url = observed.readings->attempt().url;
   return etcd::HostIn(url.substr(0, url.rfind('/'))) == etcd::HostIn(observed.member.endpoint);
 }
 
-// A firewall that keeps established connections. One member like this is probably broken, but
-// what several have in common is this host.
+// Whether the member looks as if a firewall passed only established connections. One such member is
+// probably broken, but if there are several, the problem is probably on this host's side.
 bool DropsNewConnections(const ObservedMember& observed) {
   return observed.takes_no_connections && !observed.readings->attempt().was_connected;
 }
 
-std::string DescribeObstacle(Cause cause, const std::string& error) {
+std::string DescribeBlindSpot(Cause cause, const std::string& error) {
   switch (cause) {
     case Cause::kLookupFailed:
       return "etcd-warden cannot resolve its name: " + error;
@@ -113,7 +115,7 @@ std::string DescribeObstacle(Cause cause, const std::string& error) {
   }
 }
 
-Remedy AdviseOnObstacle(Cause cause, const ObservedMember& observed) {
+Remedy AdviseOnBlindSpot(Cause cause, const ObservedMember& observed) {
   if (cause == Cause::kClientCertificate) {
     const auto& error = observed.endpoint_view->status.error;
     if (error && !error->remedy.empty()) return error->remedy;
@@ -127,32 +129,32 @@ Remedy AdviseOnObstacle(Cause cause, const ObservedMember& observed) {
 
 struct BlindSpot {
   Cause cause;
-  std::string lead;  // what is known about the member, up to the description of the obstacle
+  std::string prefix;  // the start of the finding's text, before the cause
   std::string error;
   bool is_running;
 };
 
 std::optional<BlindSpot> FindBlindSpot(const Context& context, const ObservedMember& observed) {
-  const bool is_shared_filter = DropsNewConnections(observed) &&
-                                std::ranges::count_if(context.members, DropsNewConnections) > 1;
-  if (is_shared_filter || (observed.member.works() && HasLostName(observed))) {
-    return BlindSpot{.cause = is_shared_filter ? Cause::kPathBlocked : Cause::kLookupFailed,
-                     .lead = "still serves reads over an existing connection, but ",
+  const bool is_shared_firewall = DropsNewConnections(observed) &&
+                                  std::ranges::count_if(context.members, DropsNewConnections) > 1;
+  if (is_shared_firewall || (observed.member.works() && HasLookupFailed(observed))) {
+    return BlindSpot{.cause = is_shared_firewall ? Cause::kPathBlocked : Cause::kLookupFailed,
+                     .prefix = "still serves reads over an existing connection, but ",
                      .error = observed.readings->attempt().metrics.status().cause(),
                      .is_running = true};
   }
   const std::optional<FailedCall> call = FindFailedCall(observed);
   if (!call) return std::nullopt;
-  const MemberVerdict* witness = FindWitness(context, observed);
-  const Cause cause = ExplainAbsence(context, observed, *call, witness != nullptr);
+  const MemberVerdict* confirming_peer = FindConfirmingPeer(context, observed);
+  const Cause cause = FindObserverCause(context, observed, *call, confirming_peer != nullptr);
   if (cause == Cause::kNone) return std::nullopt;
 
   BlindSpot spot{.cause = cause,
-                 .lead = witness == nullptr
-                             ? "cannot be checked because "
-                             : "is running according to " + witness->Label() + ", but ",
+                 .prefix = confirming_peer == nullptr
+                               ? "cannot be checked because "
+                               : "is running according to " + confirming_peer->Label() + ", but ",
                  .error = call->error.message,
-                 .is_running = witness != nullptr};
+                 .is_running = confirming_peer != nullptr};
   if (cause == Cause::kObserverOverloaded && etcd::SaysNoAnswer(call->error)) {
     spot.error = "etcd-warden was stalled for " +
                  FormatLatency(ToSeconds(observed.endpoint_view->observer_stall)) +
@@ -187,8 +189,8 @@ void FindBlindSpots(Context& context) {
 
     Finding finding{.cause = spot.cause,
                     .severity = Severity::kUnknown,
-                    .found = spot.lead + DescribeObstacle(spot.cause, spot.error),
-                    .advice = AdviseOnObstacle(spot.cause, *observed),
+                    .found = spot.prefix + DescribeBlindSpot(spot.cause, spot.error),
+                    .advice = AdviseOnBlindSpot(spot.cause, *observed),
                     .alert = member.listed ? "EtcdMemberUnreachable" : "EtcdEndpointDown"};
     if (works) {
       context.Add(*observed, std::move(finding));

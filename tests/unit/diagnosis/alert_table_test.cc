@@ -14,22 +14,23 @@
 namespace warden::diagnosis {
 namespace {
 
-Json DescribeAlert(const AlertDefinition& kind) {
+Json DescribeAlert(const AlertDefinition& definition) {
   const auto delay = [&](bool is_critical) {
-    return std::to_string(DefaultDelay(kind, is_critical).count()) + "s";
+    return std::to_string(DefaultDelay(definition, is_critical).count()) + "s";
   };
-  Json alert = {{"severity", kind.urgency == Urgency::kCritical ? "critical" : "warning"},
-                {"delay", delay(false)},
-                {"effect", kind.effect},
-                {"first_step", FormatFirstStep({.alert = std::string(kind.name)}, "CLUSTER")}};
-  if (kind.urgency == Urgency::kEscalating) alert["escalated_delay"] = delay(true);
+  Json alert = {
+      {"severity", definition.urgency == Urgency::kCritical ? "critical" : "warning"},
+      {"delay", delay(false)},
+      {"effect", definition.effect},
+      {"first_step", FormatFirstStep({.alert = std::string(definition.name)}, "CLUSTER")}};
+  if (definition.urgency == Urgency::kEscalating) alert["escalated_delay"] = delay(true);
   return alert;
 }
 
 TEST(AlertTable, IsWhatTheRulesAreGeneratedFrom) {
   Json tables = {{"comment", "Generated from exporter/diagnosis; see README.md."}};
-  for (const AlertDefinition& kind : AlertTable())
-    tables["alerts"][std::string(kind.name)] = DescribeAlert(kind);
+  for (const AlertDefinition& definition : AlertTable())
+    tables["alerts"][std::string(definition.name)] = DescribeAlert(definition);
   for (const CauseEntry& each : CauseTable()) {
     tables["causes"][std::string(CauseName(each.cause))] = {
         {"code", each.code}, {"words", each.words}, {"first_step", each.first_step}};

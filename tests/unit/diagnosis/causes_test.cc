@@ -1,5 +1,5 @@
-// The causes that the members' pages show. tests/long/incidents makes the same faults in real
-// servers.
+// Tests the causes that are found in the members' metrics. tests/long/incidents injects the same
+// failures into real servers.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -23,7 +23,7 @@ class Causes : public ::testing::Test, public testing::Incident {
  protected:
   Causes() { Pass(kTwoReadings); }
 
-  // "cause member" of each finding, the worst first.
+  // Returns "cause member" for each finding, the worst first.
   std::string Summary() const {
     std::string text;
     for (const Finding& finding : verdict.findings) {
@@ -40,19 +40,19 @@ class Causes : public ::testing::Test, public testing::Incident {
   }
   etcd::MemberStatus& StatusOf(std::size_t index) { return *view.endpoints[index].status.value; }
 
-  void Cut(std::size_t one, std::size_t other) {
+  void Partition(std::size_t one, std::size_t other) {
     pages.at(one).peers[kMemberIds.at(other + 1)].is_active = false;
     pages.at(other).peers[kMemberIds.at(one + 1)].is_active = false;
   }
 };
 
-TEST_F(Causes, AnIdleClusterHasNone) {
+TEST_F(Causes, AnIdleClusterHasNoFindings) {
   sync_seconds = {};
   Pass(Seconds(3600));
   EXPECT_EQ(Summary(), "");
 }
 
-TEST_F(Causes, ASilentTlsServerHangsAlsoBetweenTwoReadings) {
+TEST_F(Causes, AHungTlsServerIsDetectedWithoutAFreshReading) {
   testing::FailStatus(view.endpoints[1], etcd::Reason::kConnect);
   view.endpoints[1].status.error = etcd::NoAnswerInTime();
   view.endpoints[1].status.error->reason = etcd::Reason::kConnect;
@@ -90,7 +90,7 @@ TEST_F(Causes, ADiskHangs) {
   testing::Transcribe(Text());
 }
 
-TEST_F(Causes, ADiskWithoutWaitingWritesOnlyProbablyHangs) {
+TEST_F(Causes, AHungDiskIsSuspectedWithoutPendingWrites) {
   FailRead(view.endpoints[1]);
   sync_seconds[1] = 0;
   Pass(kOneReading);
@@ -106,7 +106,7 @@ TEST_F(Causes, TheApplyLoopIsStuck) {
   EXPECT_NE(Text().find("(committed 5006, applied 5000)"), std::string::npos) << Text();
 }
 
-TEST_F(Causes, APageFromBeforeTheViewProvesNoLife) {
+TEST_F(Causes, MetricsFromBeforeTheViewDoNotShowThatAMemberIsAlive) {
   testing::FailStatus(view.endpoints[0]);
   view.began += Seconds(1);
   const Verdict later = Diagnose({.view = view, .members = &members, .history = &history});
@@ -133,7 +133,7 @@ TEST_F(Causes, DisksAreSlow) {
   EXPECT_EQ(verdict.findings[0].severity, Severity::kWarning);
 }
 
-TEST_F(Causes, OneStallIsNoSlowDisk) {
+TEST_F(Causes, OneStallIsNotASlowDisk) {
   Pass(kFiveMinutes);
   pages[0].syncs.seconds += 14;
   pages[0].syncs.slow += 1;
@@ -142,15 +142,15 @@ TEST_F(Causes, OneStallIsNoSlowDisk) {
   EXPECT_EQ(Summary(), "");
 }
 
-TEST_F(Causes, ACutLinkNamesBothMembers) {
-  Cut(1, 2);
+TEST_F(Causes, APartitionReportsBothMembers) {
+  Partition(1, 2);
   Pass(kOneReading);
   EXPECT_EQ(Summary(), "") << "a member that was paused looks alike for one reading";
   Pass(kOneReading);
   EXPECT_EQ(Summary(), "link_cut m2, no_tolerance");
   EXPECT_EQ(verdict.findings.at(0).peer, "m3");
   EXPECT_EQ(verdict.FailureTolerance(), 0) << "m2 and m3 cannot elect a leader without m1";
-  Cut(0, 2);
+  Partition(0, 2);
   StatusOf(2).leader_id = 0;
   Pass(kOneReading);
   EXPECT_EQ(Summary(), "link_cut m3, no_tolerance");
@@ -160,7 +160,7 @@ TEST_F(Causes, ACutLinkNamesBothMembers) {
   EXPECT_EQ(Summary(), "peer_certificate_expired m3, no_tolerance");
 }
 
-TEST_F(Causes, MessagesThatDoNotArriveShowACutLinkAndNoHungDisk) {
+TEST_F(Causes, LostMessagesIndicateAPartitionRatherThanAHungDisk) {
   FailRead(view.endpoints[1]);
   sync_seconds[1] = 0;
   etcd::PeerMetrics& to_leader = pages[1].peers[kMemberIds[1]];
@@ -171,7 +171,7 @@ TEST_F(Causes, MessagesThatDoNotArriveShowACutLinkAndNoHungDisk) {
   EXPECT_EQ(verdict.findings[0].peer, "m1");
 }
 
-TEST_F(Causes, TheLateCountersOfAMemberWithASlowDiskShowNoCutLink) {
+TEST_F(Causes, CountersDelayedByASlowDiskAreNotAPartition) {
   FailRead(view.endpoints[1]);
   sync_seconds[1] = 1.2;
   Pass(kTwoReadings, [&] { pages[2].peers[kMemberIds[2]].sent_bytes += 7000; });
@@ -182,14 +182,14 @@ TEST_F(Causes, AMemberThatGetsNoEntriesHasNoHungDisk) {
   FailRead(view.endpoints[1]);
   sync_seconds[1] = 0;
   StatusOf(1).raft_applied_index -= 70;
-  const auto answer_heartbeats = [&] {
+  const auto reply_to_heartbeats = [&] {
     pages[1].peers[kMemberIds[1]].sent_bytes += 7000;
     pages[0].peers[kMemberIds[2]].received_bytes += 7000;
   };
-  Pass(kTwoReadings, answer_heartbeats);
+  Pass(kTwoReadings, reply_to_heartbeats);
   EXPECT_EQ(Summary(), "replication_stuck m2, no_tolerance");
   pages[1].receiving_snapshots = 1;
-  Pass(kOneReading, answer_heartbeats);
+  Pass(kOneReading, reply_to_heartbeats);
   EXPECT_EQ(Summary(), "receiving_snapshot m2, no_tolerance");
   EXPECT_EQ(verdict.findings[0].severity, Severity::kWarning);
 }
@@ -226,11 +226,11 @@ TEST_F(Causes, FollowersAreNotBlamedForTheirLeader) {
   EXPECT_TRUE(verdict.Has(Cause::kDiskHangs)) << "they would have begun an election by now";
 }
 
-TEST_F(Causes, AMemberThatIsGoneCutsNoLink) {
+TEST_F(Causes, AStoppedMemberIsNotAPartition) {
   testing::FailStatus(view.endpoints[2], etcd::Reason::kConnect);
   sends_page[2] = false;
-  Cut(0, 2);
-  Cut(1, 2);
+  Partition(0, 2);
+  Partition(1, 2);
   Pass(kFiveMinutes);
   EXPECT_EQ(Summary(), "no_connection m3, no_tolerance");
 }
@@ -256,7 +256,7 @@ TEST_F(Causes, ElectionsNameTheMemberThatLosesThem) {
   EXPECT_EQ(Summary(), "");
 }
 
-TEST_F(Causes, TheQuotaComesFromThePageAndHasThreeCauses) {
+TEST_F(Causes, TheQuotaComesFromTheMetricsAndAFullDatabaseHasThreeCauses) {
   pages[0].quota_bytes = 21'300'000;
   StatusOf(0).db_bytes = 20'480'000;
   for (const std::size_t i : {0U, 1U, 2U}) StatusOf(i).db_in_use_bytes = 20'000'000;
@@ -318,7 +318,7 @@ TEST_F(Causes, MemoryAndDescriptorsRunOut) {
   EXPECT_EQ(Summary(), "descriptors_low m1, memory_low m2");
 }
 
-TEST_F(Causes, SteepGrowthBeforeARestartSuggestsAKill) {
+TEST_F(Causes, SteepMemoryGrowthBeforeARestartSuggestsAnOomKill) {
   Pass(kTwoReadings, [&] { pages[2].resident_bytes += 500e6; });
   EXPECT_EQ(Summary(), "");
   pages[2] = testing::MakeMetrics(3);
@@ -328,13 +328,13 @@ TEST_F(Causes, SteepGrowthBeforeARestartSuggestsAKill) {
   EXPECT_EQ(verdict.findings.at(0).alert, "") << "an orderly restart looks the same";
 }
 
-TEST_F(Causes, AllClocksOffPointAtThisMachine) {
+TEST_F(Causes, ClockSkewOnAllMembersIsBlamedOnThisHost) {
   clock_offsets = {Seconds(-600), Seconds(-600), Seconds(-600)};
   Pass(kOneReading);
   testing::Transcribe(Text());
 }
 
-TEST_F(Causes, AnUnreadPageSwitchesChecksOffAndSaysSo) {
+TEST_F(Causes, UnreadableMetricsAreReportedAsDisabledChecks) {
   sends_page[0] = false;
   Pass(kOneReading);
   EXPECT_EQ(Summary(), "quota_unknown m1, metrics_unreadable m1");
@@ -342,7 +342,7 @@ TEST_F(Causes, AnUnreadPageSwitchesChecksOffAndSaysSo) {
   EXPECT_TRUE(verdict.Works(kMemberIds[1]));
 }
 
-TEST_F(Causes, ThePageOfAnotherMemberIsNoEvidence) {
+TEST_F(Causes, MetricsOfAnotherMemberAreIgnored) {
   pages[0].member_id = kMemberIds[2];
   sync_seconds[0] = 2;
   Pass(kTwoReadings);
@@ -374,7 +374,7 @@ TEST_F(Causes, ServersWithOneIdAndOtherNamesAreSeparate) {
   EXPECT_TRUE(DiagnoseNow().Has(Cause::kDuplicateMember));
 }
 
-TEST_F(Causes, AnOldConnectionDoesNotProveThatAMemberWorks) {
+TEST_F(Causes, AMemberFailsIfOnlyExistingConnectionsWork) {
   sends_page[1] = false;
   Pass(kTwoReadings);
   MetricsHistory& readings = history.readings[view.endpoints[1].endpoint.url];
@@ -394,7 +394,7 @@ TEST_F(Causes, WatchersFallBehind) {
   EXPECT_EQ(Summary(), "watchers_behind m1");
 }
 
-TEST_F(Causes, WatchersThatReconnectAreNoLeak) {
+TEST_F(Causes, ReconnectingWatchersAreNotALeak) {
   pages[1].watchers = 6000;
   Pass(kFiveMinutes);
   pages[1] = testing::MakeMetrics(2);
@@ -404,15 +404,15 @@ TEST_F(Causes, WatchersThatReconnectAreNoLeak) {
   EXPECT_EQ(Summary(), "");
 }
 
-TEST_F(Causes, CutLinksNameTheirCommonMember) {
-  Cut(0, 2);
-  Cut(1, 2);
+TEST_F(Causes, PartitionsAreBlamedOnTheirCommonMember) {
+  Partition(0, 2);
+  Partition(1, 2);
   Pass(kTwoReadings);
   EXPECT_EQ(Summary(), "link_cut m3, no_tolerance");
   ExpectWorst("link_cut m3", {"m1", "m2"});
 }
 
-TEST_F(Causes, SlowLinksNameTheirCommonMember) {
+TEST_F(Causes, SlowLinksAreBlamedOnTheirCommonMember) {
   const auto slow_down = [&] {
     for (const std::size_t other : {0U, 1U}) {
       for (etcd::Durations* trips : {&pages.at(other).peers[kMemberIds[3]].round_trips,
@@ -427,7 +427,7 @@ TEST_F(Causes, SlowLinksNameTheirCommonMember) {
   EXPECT_EQ(Summary(), "processor_starved m3");
 }
 
-TEST_F(Causes, TheReadsOfADistantMemberAreNoFault) {
+TEST_F(Causes, SlowReadsOnADistantMemberAreNotReported) {
   etcd::Durations& trips = pages[2].peers[kMemberIds[1]].round_trips;
   Pass(kFiveMinutes, [&] {
     trips = {trips.count + 1, trips.seconds + 0.062, 0};
@@ -457,7 +457,7 @@ TEST_F(Causes, ADatabaseThatIsFullWithinAnHourIsReportedEarly) {
   EXPECT_FALSE(testing::HasParts(Text(), {"growth"})) << "a full database needs no forecast";
 }
 
-TEST_F(Causes, AMemberWithTheSameKeysInMorePagesIsNoFault) {
+TEST_F(Causes, ALargerDatabaseWithTheSameKeysIsNotReported) {
   for (std::size_t i = 0; i < 3; ++i) {
     StatusOf(i).db_bytes = StatusOf(i).db_in_use_bytes = i == 1 ? 110'000'000 : 54'000'000;
     pages.at(i).keys = 52'000;

@@ -1,4 +1,4 @@
-// Who is notified of routine operations and of outages, and when.
+// Tests which notifications routine operations and outages send, and when.
 #include <gtest/gtest.h>
 
 #include <random>
@@ -64,7 +64,7 @@ TEST_F(Impact, AChangingCauseDoesNotDelayTheEscalation) {
   EXPECT_TRUE(pager.is_quiet()) << "one outage with many causes is not flapping";
 }
 
-TEST_F(Impact, OnlyAFlappingFaultIsHeld) {
+TEST_F(Impact, OnlyAFlappingAlertIsHeld) {
   for (const Seconds downtime : {Seconds(15), Seconds(15), Seconds(150)}) {
     Reboot(2, downtime);
     Wait(3 * kScrape);
@@ -138,7 +138,7 @@ TEST(SlowLeader, PagesAlthoughSomeScrapesSucceed) {
   }
 }
 
-TEST_F(Impact, MaintenanceExcusesAnyNumberOfRestarts) {
+TEST_F(Impact, RestartsDuringMaintenanceOpenNoIncident) {
   for (std::size_t restart = 0; restart < 15; ++restart) {
     OpenWindow(restart % 3);
     Reboot(restart % 3, restart == 0 ? minutes(25) : kScrape);
@@ -170,7 +170,7 @@ TEST_F(Impact, ASecondFailureDuringMaintenancePages) {
   EXPECT_EQ(pager.ListSent(), "EtcdMemberUnreachable critical, EtcdQuorumLost critical");
 }
 
-TEST_F(Impact, TheCauseOfAFullDatabaseIsWeighedInBytes) {
+TEST_F(Impact, OldRevisionsAreBlamedByTheirSizeNotTheirCount) {
   pages[0].quota_bytes = 24e6;
   pages[0].revision = 900'000;
   view.endpoints[0].status.value->db_in_use_bytes = 20'000'000;

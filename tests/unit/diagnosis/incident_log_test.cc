@@ -1,4 +1,4 @@
-// Which findings are one incident, and which alert may report it.
+// Tests how findings are grouped into incidents, and which alert may report each.
 #include "exporter/diagnosis/incident_log.h"
 
 #include <gtest/gtest.h>
@@ -51,7 +51,7 @@ TEST_F(IncidentLogTest, AMemberThatIsDownHasOneCompleteMessage) {
   EXPECT_EQ(All()[0].worst.severity, Severity::kWarning) << "the page shows the alert's severity";
 }
 
-TEST_F(IncidentLogTest, OneSpellOfStallsEndsBeforeItsAlertHasWaited) {
+TEST_F(IncidentLogTest, OneBurstOfStallsEndsBeforeItsAlertFires) {
   Pass(10 * kMinute);
   pages[1].syncs.slow += 3;
   pages[1].syncs.stalls += 3;
@@ -72,7 +72,7 @@ TEST_F(IncidentLogTest, TheConsequencesOfASlowDiskAreNeverDue) {
   EXPECT_EQ(DueAlerts(), "EtcdMemberAtRisk");
   ASSERT_EQ(All().size(), 1U);
   EXPECT_EQ(All()[0].worst.cause, Cause::kDiskSlow);
-  // The windows of five minutes show the consequences after the disk has recovered.
+  // The five-minute windows still show the consequences after the disk has recovered.
   sync_seconds[1] = 0.002;
   Pass(7 * kMinute);
   ASSERT_EQ(All().size(), 1U);
@@ -92,13 +92,13 @@ TEST_F(IncidentLogTest, ASymptomThatOutlastsARepairedFaultGetsItsOwnAlert) {
   EXPECT_EQ(All()[0].alerts[0].member, "m1");
 }
 
-TEST_F(IncidentLogTest, ClientsThatGiveUpALockAreNoIncident) {
+TEST_F(IncidentLogTest, CanceledLockCallsOpenNoIncident) {
   etcd::CallMetrics& calls = pages[0].calls["Lock"];
   Pass(10 * kMinute, [&] { calls = {.all = calls.all + 15, .failed = calls.failed + 15}; });
   EXPECT_TRUE(All().empty());
 }
 
-TEST_F(IncidentLogTest, AQuorumThatIsOutOfReachMayStillWork) {
+TEST_F(IncidentLogTest, AnUnreachableMajorityMayStillHaveQuorum) {
   for (const std::size_t index : {1U, 2U}) {
     Stop(index);
     testing::FailStatus(view.endpoints.at(index), etcd::Reason::kTimeout);
@@ -127,7 +127,7 @@ TEST_F(IncidentLogTest, ALostQuorumMakesTheSameIncidentWorse) {
   EXPECT_EQ(All().at(0).ended, view.started);
 }
 
-TEST_F(IncidentLogTest, TheAlertAboutAMemberEndsWithItsReturn) {
+TEST_F(IncidentLogTest, AMemberAlertResolvesWhenTheMemberReturns) {
   Stop(1);
   Pass(3 * kMinute);
   StartAll();
@@ -140,7 +140,7 @@ TEST_F(IncidentLogTest, TheAlertAboutAMemberEndsWithItsReturn) {
   EXPECT_EQ(All()[0].alerts[0].member, "m3");
 }
 
-TEST_F(IncidentLogTest, AFullDatabaseIsNoPartOfAnotherIncident) {
+TEST_F(IncidentLogTest, AFullDatabaseIsASeparateIncident) {
   Stop(2);
   pages[0].quota_bytes = 21'300'000;
   Pass(kMinute);

@@ -1,5 +1,5 @@
-// What Prometheus does with the reported problems, given the shipped `for` times: which alerts
-// reach people, and when. alerts/tests checks the rules themselves.
+// Simulates Prometheus with the shipped `for` times, to show which reported problems notify people,
+// and when. alerts/tests checks the rules themselves.
 #pragma once
 
 #include <yaml-cpp/yaml.h>
@@ -39,7 +39,7 @@ class Pager {
 
   const std::vector<Notification>& sent() const { return sent_; }
   bool is_quiet() const { return states_.empty(); }
-  // "EtcdMemberUnreachable warning, EtcdQuorumLost critical"
+  // Returns a list such as "EtcdMemberUnreachable warning, EtcdQuorumLost critical".
   std::string ListSent() const {
     std::vector<std::string> names;
     names.reserve(sent_.size());

@@ -14,7 +14,7 @@
 namespace warden::diagnosis {
 namespace {
 
-// As tests/long/incidents/recorder.py writes it.
+// One recorded incident, in the format that tests/long/incidents/recorder.py writes.
 struct Recording {
   std::string cause;
   std::vector<std::string> members;   // if not empty, the cause must name only these
@@ -94,7 +94,7 @@ void CheckNotifications(const Recording& recording, const testing::Pager& pager,
   int rank = 0;
   double seconds_to_page = 1e9;
   for (const testing::Pager::Notification& each : pager.sent()) {
-    // For "Time to alert" in docs/reference/performance.md.
+    // This output is the source of "Time to alert" in docs/reference/performance.md.
     fmt::print("  {} ({}) after {:.0f} s\n", each.alert.alert,
                each.alert.is_critical ? "critical" : "warning", ToSeconds(each.at - began));
     EXPECT_GT(each.alert.Rank(), rank) << "a second notification must be an escalation";

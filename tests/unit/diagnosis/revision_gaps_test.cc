@@ -25,8 +25,8 @@ class Revisions : public ::testing::Test, public testing::Incident {
     return Join(names, " ");
   }
 
-  // Scrapes a cluster whose members are up to `skew` entries apart. Every fourth entry is no write.
-  // One response in 30 has a revision from before its applied index.
+  // Scrapes a cluster whose members are up to `skew` entries apart. Every fourth entry is not a
+  // write. One response in 30 has a revision from before its applied index.
   void RunUnderLoad(Seconds span, std::uint64_t skew, std::int64_t missing_on_third) {
     const auto revision_at = [](std::uint64_t index) {
       return static_cast<std::int64_t>(index - index / 4);
@@ -81,7 +81,7 @@ TEST_F(Revisions, ScrapesThatShareAViewCountOnce) {
   EXPECT_TRUE(DiagnoseNow().IsHealthy());
 }
 
-TEST_F(Revisions, LagAndARaftSnapshotAreNoGap) {
+TEST_F(Revisions, LagAndARaftSnapshotAreNotAGap) {
   StatusOf(1).raft_index = StatusOf(1).raft_applied_index = 4950;
   StatusOf(1).revision -= 50;
   StatusOf(2).raft_applied_index = 4100;  // it already has the data of index 5000

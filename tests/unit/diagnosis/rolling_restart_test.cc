@@ -1,4 +1,4 @@
-// What restarts leave behind: elections, lost messages, alarms, and members that cannot rejoin.
+// Tests the effects of restarts: elections, lost messages, alarms, and members that cannot rejoin.
 #include <gtest/gtest.h>
 
 #include "tests/unit/support/incident.h"
@@ -34,7 +34,7 @@ TEST_F(RollingRestart, ExplainsItsElections) {
   EXPECT_FALSE(verdict.Has(Cause::kElections));
 }
 
-TEST_F(RollingRestart, IncludesTheMembersThatCannotBeAsked) {
+TEST_F(RollingRestart, IncludesMembersThatCannotBeQueried) {
   for (etcd::Member& member : members) member.client_urls = {"https://127.0.0.1:2379"};
   view.endpoints.resize(1);
   testing::SetList(view, members);

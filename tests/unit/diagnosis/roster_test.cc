@@ -1,4 +1,4 @@
-// Which member is which, also when a command continues the daemon's readings.
+// Tests how endpoints are matched to members, also when a command uses the daemon's readings.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -34,7 +34,7 @@ class Roster : public ::testing::Test, public testing::Incident {
   }
 };
 
-TEST_F(Roster, ASilentMemberWithTwoAddressesHasOneEntry) {
+TEST_F(Roster, AnUnreachableMemberWithTwoAddressesHasOneEntry) {
   FailStatus(view.endpoints[2], Reason::kConnect);
   view.endpoints[2].discovered = true;
   AddDeadEndpoint();
@@ -47,7 +47,7 @@ TEST_F(Roster, ASilentMemberWithTwoAddressesHasOneEntry) {
   EXPECT_EQ(Diagnose({.view = view}).members.size(), 3U) << "also without discovery";
 }
 
-TEST_F(Roster, ALoginErrorFromASharedAddressProvesNoMemberAlive) {
+TEST_F(Roster, ALoginErrorFromASharedAddressIsAttributedToNoMember) {
   view.endpoints.push_back(testing::MakeEndpoint(4, "3.5.21", {}));
   FailStatus(view.endpoints.back(), Reason::kUnauthenticated);
   for (etcd::Member& member : members)
@@ -106,7 +106,7 @@ TEST_F(Roster, ARenamedMemberKeepsItsEvents) {
   EXPECT_EQ(history.incidents.incidents().at(0).events.size(), events);
 }
 
-TEST_F(Roster, TheLastMemberOfARebuiltClusterIsNoStranger) {
+TEST_F(Roster, TheLastMemberOfARebuiltClusterIsNotForeign) {
   view.endpoints[2].status.value->cluster_id = testing::kForeignClusterId;
   view.endpoints[2].status.value->leader_id = 0;
   FailStatus(view.endpoints[0], Reason::kConnect);

@@ -1,4 +1,4 @@
-// Slow disks, and the causes that they must not be taken for.
+// Tests the detection of slow disks, and the causes that they must not be mistaken for.
 #include <gtest/gtest.h>
 
 #include <set>
@@ -35,7 +35,7 @@ class SlowDisk : public ::testing::TestWithParam<int>, public testing::Incident 
     syncs.seconds += ToSeconds(Milliseconds(GetParam()));
   }
 
-  // Returns the causes that the verdicts have named in this time.
+  // Returns the causes that the verdicts report during `span`.
   CauseNames Watch(Milliseconds span) {
     CauseNames causes;
     for (; span > Milliseconds(0); span -= kReadingPause) {
@@ -64,11 +64,11 @@ TEST_P(SlowDisk, KeepsItsCauseAfterTwoMoreSyncs) {
   EXPECT_EQ(WatchSyncs(100), CauseNames{"disk_slow"});
 }
 
-TEST_P(SlowDisk, IsNoHungDiskBeforeItIsNamed) {
+TEST_P(SlowDisk, IsNotMistakenForAHungDiskAtFirst) {
   EXPECT_EQ(WatchSyncs(2), CauseNames{"read_fails"});
 }
 
-TEST_P(SlowDisk, IsNoStuckApplyBeforeItIsNamed) {
+TEST_P(SlowDisk, IsNotMistakenForAStuckApplyAtFirst) {
   pages[1].applied += 10;
   pages[1].committed += 20;
   EXPECT_EQ(WatchSyncs(1), CauseNames{"read_fails"});
@@ -99,7 +99,7 @@ class Disks : public ::testing::Test, public testing::Incident {
   }
 };
 
-TEST_F(Disks, ABlockedPageKeepsTheCauseForAMinute) {
+TEST_F(Disks, ABlockedMetricsEndpointKeepsTheCauseForAMinute) {
   testing::FailRead(view.endpoints[1]);
   sync_seconds[1] = 3;
   Pass(Seconds(15));
@@ -114,7 +114,7 @@ TEST_F(Disks, ABlockedPageKeepsTheCauseForAMinute) {
   }
 }
 
-TEST_F(Disks, TheSlowDiskOfTheDaemonReplacesTheGuessOfACommand) {
+TEST_F(Disks, ACommandFindsTheSlowDiskInTheDaemonsReadings) {
   testing::FailRead(view.endpoints[1]);
   sync_seconds[1] = 7;
   Pass(Seconds(15));
@@ -174,7 +174,7 @@ TEST_F(Disks, OldSyncsOfAnIdleMemberAreNotCritical) {
   EXPECT_LT(WorstOf(verdict.findings), Severity::kError);
 }
 
-TEST_F(Disks, TheEndOfAStallIsNoLossOfPackets) {
+TEST_F(Disks, AStallThatHasEndedIsNotReported) {
   pages[1].pending = 3;
   Pass(Seconds(30));
   ASSERT_TRUE(verdict.Has(Cause::kWritesStall));

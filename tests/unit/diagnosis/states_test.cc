@@ -1,4 +1,4 @@
-// The state of each member and the quorum, from one view alone.
+// Tests the member states and the quorum that are derived from a single view.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -58,7 +58,7 @@ TEST_F(States, AHealthyClusterHasNoFinding) {
   EXPECT_EQ(verdict.leader_id, kMemberIds[1]);
 }
 
-TEST_F(States, AMemberThatOnlyAnswersDoesNotCount) {
+TEST_F(States, AMemberThatRespondsButFailsReadsIsNotWorking) {
   FailRead(view_.endpoints[1]);
   EXPECT_EQ(Of("m2"), "fails: read_fails");
   EXPECT_TRUE(testing::HasParts(FaultsOf(2), {"3 s", " 2"}));
@@ -66,7 +66,7 @@ TEST_F(States, AMemberThatOnlyAnswersDoesNotCount) {
   EXPECT_EQ(Now().FailureTolerance(), 0);
 }
 
-TEST_F(States, ALeaderOfAnOlderTermIsNoLeader) {
+TEST_F(States, ALeaderOfAnOlderTermIsIgnored) {
   FailRead(view_.endpoints[0]);
   for (const std::size_t index : {1U, 2U}) {
     StatusOf(index).leader_id = kMemberIds[2];
@@ -85,7 +85,7 @@ TEST_F(States, TheTermOfAMemberWithoutALeaderDoesNotCount) {
   EXPECT_TRUE(Now().Has(Cause::kNoLeader));
 }
 
-TEST_F(States, AMissingReadIsNeitherGoodNorBad) {
+TEST_F(States, AnInconclusiveReadMakesTheStateUnknown) {
   view_.endpoints[0].read.reset();
   FailRead(view_.endpoints[1], Reason::kCanceled);
   FailRead(view_.endpoints[2]);
@@ -101,7 +101,7 @@ TEST_F(States, AMissingReadIsNeitherGoodNorBad) {
   EXPECT_FALSE(Now().Has(Cause::kNoQuorum));
 }
 
-TEST_F(States, ThreeKindsOfSilenceHaveThreeCauses) {
+TEST_F(States, ConnectionHandshakeAndCallFailuresHaveDistinctCauses) {
   const auto cause_of = [&](Reason reason, bool is_connected) {
     FailStatus(view_.endpoints[1], reason);
     view_.endpoints[1].is_connected = is_connected;
@@ -167,7 +167,7 @@ TEST_F(States, AMemberWithoutAnEndpointIsUnknown) {
   EXPECT_FALSE(Now().Has(Cause::kNoTolerance));
 }
 
-TEST_F(States, AStrangerProvesNoQuorum) {
+TEST_F(States, AReadThroughAForeignMemberDoesNotShowQuorum) {
   for (etcd::EndpointView& endpoint : view_.endpoints) FailRead(endpoint);
   view_.endpoints.push_back(MakeEndpoint(4, "3.4.23", MakeList(4)));
   StatusOf(3).cluster_id = testing::kForeignClusterId;
@@ -183,7 +183,7 @@ TEST_F(States, OnlyAMemberThatLeftItsClusterIsAnUnhealthyEndpoint) {
   EXPECT_FALSE(DiagnoseEndpoints(view_).at(3));
 }
 
-TEST_F(States, OneAnswerProvesOnlyOneMember) {
+TEST_F(States, OneResponseCountsForOnlyOneMember) {
   etcd::MemberList list = MakeList(3);
   for (etcd::Member& member : list) member.client_urls = {"https://10.0.0.11:2379"};
   testing::SetList(view_, list);
@@ -201,7 +201,7 @@ TEST_F(States, WithoutAListEveryEndpointHasARow) {
   EXPECT_EQ(Now().has_quorum, std::nullopt);
 }
 
-TEST_F(States, TheReadOfALearnerProvesNoQuorum) {
+TEST_F(States, AReadThroughALearnerDoesNotShowQuorum) {
   etcd::MemberList list = MakeList(3);
   for (etcd::Member& member : list) member.is_learner = member.name == "m3";
   testing::SetList(view_, list);

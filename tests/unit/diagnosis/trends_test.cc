@@ -87,7 +87,7 @@ TEST_F(LastHour, ARestartBeginsNewIntervals) {
   EXPECT_TRUE(verdict.findings.empty());
 }
 
-TEST_F(LastHour, AnotherClusterHasHadNoElection) {
+TEST_F(LastHour, ANewClusterIdIsNotAnElection) {
   Pass(Seconds(15));
   Verdict restored = verdict;
   restored.cluster_id = testing::kForeignClusterId;

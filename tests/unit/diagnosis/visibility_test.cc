@@ -22,7 +22,7 @@ struct PartlySeenCluster : testing::Incident {
 
   void Wait(Seconds span) {
     for (; span > Seconds(0); span -= kScrape) {
-      Pass(kScrape, [this] { Exchange(); });
+      Pass(kScrape, [this] { ExchangePeerTraffic(); });
       pager.Evaluate(history.incidents, view.started);
     }
   }
@@ -48,7 +48,7 @@ struct PartlySeenCluster : testing::Incident {
   }
 
  private:
-  void Exchange() {
+  void ExchangePeerTraffic() {
     constexpr double kStreamBytes = 18 * 30;
     constexpr double kRaftBytes = 7000;
     for (std::size_t own = 0; own < 3; ++own) {
@@ -65,13 +65,13 @@ struct PartlySeenCluster : testing::Incident {
   }
 };
 
-// Hides a random, non-empty set of members behind one obstacle, and returns its cause.
+// Hides a random, non-empty set of members behind one kind of failure, and returns its cause.
 Cause HideSome(PartlySeenCluster& cluster, std::mt19937& random) {
-  constexpr std::array kObstacles = {std::pair(Reason::kTimeout, Cause::kPathBlocked),
-                                     std::pair(Reason::kConnect, Cause::kPathBlocked),
-                                     std::pair(Reason::kDns, Cause::kLookupFailed),
-                                     std::pair(Reason::kTls, Cause::kClientCertificate)};
-  const auto [reason, cause] = kObstacles.at(random() % kObstacles.size());
+  constexpr std::array kFailures = {std::pair(Reason::kTimeout, Cause::kPathBlocked),
+                                    std::pair(Reason::kConnect, Cause::kPathBlocked),
+                                    std::pair(Reason::kDns, Cause::kLookupFailed),
+                                    std::pair(Reason::kTls, Cause::kClientCertificate)};
+  const auto [reason, cause] = kFailures.at(random() % kFailures.size());
   // A firewall in front of all members cannot be told from an outage.
   const auto hidden = 1 + random() % (cause == Cause::kPathBlocked ? 6 : 7);
   for (std::size_t i = 0; i < 3; ++i) {
@@ -121,14 +121,14 @@ TEST(Visibility, ADeadMemberPagesWhateverElseIsHidden) {
   }
 }
 
-TEST(Visibility, SamplesFromBeforeAFailureVouchForNobody) {
+TEST(Visibility, PeerSamplesFromBeforeAFailureAreIgnored) {
   PartlySeenCluster cluster;
   cluster.Stop(2);
   cluster.view.began += Seconds(5);
   EXPECT_TRUE(cluster.DiagnoseNow().Find(kMemberIds[3])->is_down());
 }
 
-TEST(Visibility, TheTimeInABlindSpotIsNoDowntime) {
+TEST(Visibility, TimeInABlindSpotIsNotDowntime) {
   PartlySeenCluster cluster;
   cluster.Hide(2, Reason::kTimeout);
   cluster.Wait(minutes(30));
@@ -137,7 +137,7 @@ TEST(Visibility, TheTimeInABlindSpotIsNoDowntime) {
   EXPECT_FALSE(cluster.HasPaged());
 }
 
-TEST(Visibility, ATimeoutDuringOurOwnStallProvesNothing) {
+TEST(Visibility, ATimeoutWhileTheObserverStallsIsInconclusive) {
   PartlySeenCluster cluster;
   const auto stall_for = [&](Nanoseconds stall) {
     for (etcd::EndpointView& each : cluster.view.endpoints) {
