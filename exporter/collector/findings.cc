@@ -1,4 +1,4 @@
-// The verdict as metrics: which members work, the findings, and the figures of the members' pages.
+// Exports the verdict: each member's state, the findings, and key values from the members' metrics.
 #include <cmath>
 
 #include "exporter/base/text.h"
@@ -8,8 +8,8 @@
 namespace warden::collector {
 namespace {
 
-void RenderFigures(metrics::Page& page, const metrics::Label& cluster, const metrics::Label& member,
-                   const diagnosis::MetricsSummary& figures) {
+void RenderMetricsSummary(metrics::Page& page, const metrics::Label& cluster,
+                          const metrics::Label& member, const diagnosis::MetricsSummary& figures) {
   const auto add = [&](std::string_view name, std::string_view help, double value) {
     if (!std::isnan(value)) page.Gauge(name, help, value, {cluster, member});
   };
@@ -41,7 +41,7 @@ void RenderFindings(metrics::Page& page, const Subject& subject) {
                each.works() ? 1 : 0, {cluster, member});
     page.Gauge("member_failing", "1 if the member responds but cannot serve reads.",
                each.state == diagnosis::MemberState::kFails ? 1 : 0, {cluster, member});
-    RenderFigures(page, cluster, member, each.figures);
+    RenderMetricsSummary(page, cluster, member, each.figures);
   }
   for (const Finding& finding : subject.verdict.findings) {
     page.Gauge("finding",

@@ -1,4 +1,4 @@
-// The incidents as metrics: the recent ones, and their alerts as older rule files expect them.
+// Exports the recent incidents, and their alerts in the form that older rule files expect.
 #include <algorithm>
 #include <span>
 
@@ -12,9 +12,9 @@ namespace {
 
 constexpr std::size_t kIncidentsListed = 10;
 
-void RenderAnnouncement(metrics::Page& page, const metrics::Label& cluster,
-                        const diagnosis::Incident& incident, const diagnosis::AlertCandidate& each,
-                        bool has_message) {
+void RenderIncidentAlert(metrics::Page& page, const metrics::Label& cluster,
+                         const diagnosis::Incident& incident, const diagnosis::AlertCandidate& each,
+                         bool has_message) {
   diagnosis::AlertMessage message = has_message ? each.message : diagnosis::AlertMessage();
   // Alertmanager can still send an alert that is being held, for example when a silence ends.
   if (has_message && each.has_cleared)
@@ -38,11 +38,11 @@ void RenderAnnouncement(metrics::Page& page, const metrics::Label& cluster,
               {"first_step", message.first_step}});
 }
 
-// Members that do not answer have an incident, which explains their missing pages.
-bool AreAllPagesRead(const diagnosis::Verdict& verdict) {
+// Ignores members that are down, because their incident explains the missing metrics.
+bool AreMemberMetricsComplete(const diagnosis::Verdict& verdict) {
   return std::ranges::none_of(verdict.members, [](const diagnosis::MemberVerdict& member) {
-    const bool is_unasked = member.is_hidden || member.state == diagnosis::MemberState::kUnknown;
-    return member.listed && (member.works() || is_unasked) && !member.figures.is_current;
+    const bool is_unqueried = member.is_hidden || member.state == diagnosis::MemberState::kUnknown;
+    return member.listed && (member.works() || is_unqueried) && !member.figures.is_current;
   });
 }
 
@@ -57,11 +57,11 @@ void RenderIncidents(metrics::Page& page, const Subject& subject) {
   page.Gauge("cluster_member_metrics_complete",
              "1 if etcd-warden can read the metrics of every healthy member. Its diagnosis then "
              "replaces the rules on native etcd metrics.",
-             AreAllPagesRead(subject.verdict) ? 1 : 0, {cluster});
+             AreMemberMetricsComplete(subject.verdict) ? 1 : 0, {cluster});
   std::size_t newer = subject.incidents.size();
   for (const diagnosis::Incident& incident : subject.incidents) {
     for (const diagnosis::AlertCandidate& each : incident.alerts)
-      RenderAnnouncement(page, cluster, incident, each, subject.has_message_labels);
+      RenderIncidentAlert(page, cluster, incident, each, subject.has_message_labels);
     if (--newer >= kIncidentsListed && incident.ended) continue;
     page.Gauge("incident_began_timestamp_seconds",
                "Start time of a recent incident. summary is its most severe finding.",

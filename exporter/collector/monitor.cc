@@ -9,7 +9,7 @@
 namespace warden::collector {
 namespace {
 
-constexpr Seconds kPageTimeout{4};
+constexpr Seconds kReadingTimeout{4};
 constexpr Seconds kVersionTimeout{2};
 // Both extra readings of a slow observation end before its reads time out, after 3 s.
 constexpr Milliseconds kSlowObservation{800};
@@ -42,7 +42,8 @@ Monitor::Monitor(const config::ClusterConfig& config, std::shared_ptr<etcd::Clus
   history_.incidents = diagnosis::IncidentLog(config.name);
 }
 
-// A blocked database also holds up the page, but not the answer with the version.
+// A blocked database also blocks /metrics, so a timeout is confirmed with /version, which does not
+// use the database.
 bool Monitor::IsPortClosed(const config::Endpoint& endpoint, const etcd::MetricsReading& reading,
                            const std::stop_token& stop) const {
   if (reading.metrics.ok() || !reading.is_at_client_port || reading.has_handshake_failed)
@@ -61,7 +62,7 @@ etcd::MetricsPage Monitor::Read(const config::Endpoint& endpoint, const Deadline
   etcd::MetricsPage page = cluster_->ReadMetrics(endpoint, deadline);
   if (deadline.stop.stop_requested()) return page;
   const MutexLock lock(mutex_);
-  begun_[endpoint.url] = began;
+  last_started_[endpoint.url] = began;
   history_.readings[endpoint.url].Add(page.reading);
   return page;
 }
@@ -70,7 +71,7 @@ void Monitor::StartReading(const config::Endpoint& endpoint) {
   running_.insert(endpoint.url);
   pool_->RunAfter({}, [self = shared_from_this(), endpoint](const std::stop_token& stop) {
     const etcd::MetricsPage page =
-        self->Read(endpoint, {.at = self->clock_.Steady() + kPageTimeout, .stop = stop});
+        self->Read(endpoint, {.at = self->clock_.Steady() + kReadingTimeout, .stop = stop});
     const bool is_closed = self->IsPortClosed(endpoint, page.reading, stop);
     const MutexLock lock(self->mutex_);
     if (!stop.stop_requested())
@@ -84,8 +85,8 @@ void Monitor::StartReadings(Nanoseconds age) {
   if (pool_ == nullptr) return;
   const SteadyTime now = clock_.Steady();
   for (const config::Endpoint& endpoint : endpoints_) {
-    const auto last = begun_.find(endpoint.url);
-    const bool is_due = last == begun_.end() || now - last->second >= age;
+    const auto last = last_started_.find(endpoint.url);
+    const bool is_due = last == last_started_.end() || now - last->second >= age;
     if (is_due && !running_.contains(endpoint.url)) StartReading(endpoint);
   }
 }
@@ -102,16 +103,18 @@ void Monitor::ReadAgainSoon() {
 void Monitor::Follow(const std::shared_ptr<etcd::Observation>& observation) {
   if (pool_ == nullptr) return;
   const MutexLock lock(mutex_);
-  // The scrapes of Prometheus come a little early or late.
+  // Allow for jitter in Prometheus's scrape interval.
   StartReadings(Milliseconds(settings_.interval) * 9 / 10);
   newest_ = observation;
   watches_peers_ = true;
   if (std::exchange(is_watching_, true)) return;
-  pool_->RunAfter(kSlowObservation, [self = shared_from_this(), watched = newest_](
-                                        const std::stop_token&) { self->Hurry(watched); });
+  pool_->RunAfter(kSlowObservation,
+                  [self = shared_from_this(), watched = newest_](const std::stop_token&) {
+                    self->ReadEarlyIfSlow(watched);
+                  });
 }
 
-void Monitor::Hurry(const std::weak_ptr<etcd::Observation>& observation) {
+void Monitor::ReadEarlyIfSlow(const std::weak_ptr<etcd::Observation>& observation) {
   const std::shared_ptr<etcd::Observation> watched = observation.lock();
   const bool is_slow = watched != nullptr && !watched->done();
   const MutexLock lock(mutex_);
@@ -119,12 +122,12 @@ void Monitor::Hurry(const std::weak_ptr<etcd::Observation>& observation) {
     StartReadings(kExtraReadingAge);
     ReadAgainSoon();
   }
-  // An observation that began meanwhile needs its own look.
+  // An observation that began in the meantime needs its own check.
   is_watching_ = !is_slow && !newest_.expired() &&
                  (observation.owner_before(newest_) || newest_.owner_before(observation));
   if (!is_watching_) return;
   pool_->RunAfter(kSlowObservation, [self = shared_from_this(), next = newest_](
-                                        const std::stop_token&) { self->Hurry(next); });
+                                        const std::stop_token&) { self->ReadEarlyIfSlow(next); });
 }
 
 void Monitor::WatchPeerCertificates() {
@@ -135,7 +138,7 @@ void Monitor::WatchPeerCertificates() {
 void Monitor::ReadPeerCertificate(std::uint64_t member_id, const config::Endpoint& peer,
                                   const std::stop_token& stop) {
   const Result<Validity> validity =
-      cluster_->ReadPeerCertificate(peer, {.at = clock_.Steady() + kPageTimeout, .stop = stop});
+      cluster_->ReadPeerCertificate(peer, {.at = clock_.Steady() + kReadingTimeout, .stop = stop});
   const MutexLock lock(mutex_);
   auto& known = history_.peer_certificates;
   if (validity.ok()) {
@@ -166,13 +169,14 @@ void Monitor::StartCertificateChecks(const diagnosis::Verdict& verdict) {
                              diagnosis::JudgeExpiry("", *member.peer_certificate, clock_.Now());
     const bool is_suspect = is_expiring || MayHaveExpiredCertificate(verdict, member);
     const std::string suspect_timer = peer->url + " suspect";
-    if (!is_suspect) begun_.erase(suspect_timer);
+    if (!is_suspect) last_started_.erase(suspect_timer);
     if (!is_suspect && !(watches_peers_ && member.answers)) continue;
-    // Each process has its own timer, and so has a suspicion: both need a check right away.
+    // The timer is keyed by the process's start time or by the suspicion, so that a restart or a
+    // new suspicion triggers a check immediately.
     const std::string timer =
         is_suspect ? suspect_timer : peer->url + " " + std::to_string(member.figures.started);
     const Seconds age_max = is_suspect ? kSuspectCertificateAge : kCertificateAge;
-    const auto [last, is_first] = begun_.try_emplace(timer, clock_.Steady());
+    const auto [last, is_first] = last_started_.try_emplace(timer, clock_.Steady());
     if (!is_first && clock_.Steady() - last->second < age_max) continue;
 
     last->second = clock_.Steady();
@@ -192,8 +196,9 @@ diagnosis::Verdict Monitor::Diagnose(diagnosis::Evidence evidence) {
   history_.Add(verdict, view);
   history_.AddBeginnings(verdict.findings);
   if (verdict.needs_readings) ReadAgainSoon();
-  std::erase_if(
-      begun_, [&](const auto& each) { return view.began - each.second > diagnosis::kHistorySpan; });
+  std::erase_if(last_started_, [&](const auto& each) {
+    return view.began - each.second > diagnosis::kHistorySpan;
+  });
   StartCertificateChecks(verdict);
 
   if (!std::ranges::equal(endpoints_, view.endpoints, {}, {}, &etcd::EndpointView::endpoint)) {
@@ -201,7 +206,7 @@ diagnosis::Verdict Monitor::Diagnose(diagnosis::Evidence evidence) {
     for (const etcd::EndpointView& each : view.endpoints) endpoints_.push_back(each.endpoint);
     StartReadings(settings_.interval);
   }
-  // After a member has left or come back, the old readings mislead. Rates need two readings.
+  // After a member's state changes, the old readings are misleading, and rates need two new ones.
   if (!std::ranges::equal(states_, verdict.members, {}, {}, &diagnosis::MemberVerdict::state)) {
     states_.clear();
     for (const diagnosis::MemberVerdict& member : verdict.members) states_.push_back(member.state);

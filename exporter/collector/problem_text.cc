@@ -24,7 +24,7 @@ std::string DropLastClauses(std::string_view text, std::size_t limit) {
   constexpr std::string_view kEllipsis = " ...";
   if (text.size() <= limit) return std::string(text);
   std::string_view kept = text.substr(0, FitCharacters(text, limit - kEllipsis.size()));
-  // An early end of a clause would drop most of a long error message.
+  // Only search the second half, because an earlier cut would drop most of a long error message.
   for (std::size_t end = kept.size(); end > limit / 2; --end) {
     const std::string_view mark = kept.substr(end - 2, 2);
     const bool is_in_command = std::ranges::count(kept.substr(0, end), '`') % 2 == 1;

@@ -1,6 +1,6 @@
-// The words that the alert rules put into a notification. They are the labels of
-// etcdwarden_problem_info, which an annotation looks up by the labels of its alert. They are not
-// labels of the alert itself, so a change neither restarts its `for` nor sends it again.
+// The text that the alert rules put into a notification. It is exported in the labels of
+// etcdwarden_problem_info, which an annotation looks up by the labels of its alert. It is not in
+// the labels of the alert itself, so a change neither restarts its `for` nor sends it again.
 #pragma once
 
 #include <cstddef>
@@ -31,11 +31,13 @@ struct LabelPair {
   std::string rest;
 };
 
-// A text that is too long for both loses its last clauses, but never a part of a command.
+// Splits the text over two labels. If it is still too long, drops its last clauses, but never part
+// of a command.
 LabelPair SplitIntoLabels(std::string_view text);
 
-// Each wording is a new series in Prometheus, and errors differ in their times and request IDs.
-// This renews the text of a problem less often the longer it lasts. Thread-safe.
+// Each new text is a new series in Prometheus, and error messages differ in their timestamps and
+// request IDs. So this cache refreshes a problem's text less often the longer it lasts.
+// Thread-safe.
 class ProblemTextCache {
  public:
   // Returns `current`, or an earlier text of the same problem if that is still recent enough.

@@ -34,19 +34,19 @@ metrics::Label BasisLabel(bool needs_history) {
   return {"basis", needs_history ? "history" : "current"};
 }
 
-Problem ToProblem(const diagnosis::AlertCandidate& announcement) {
-  const diagnosis::AlertDefinition& kind = *diagnosis::FindAlertDefinition(announcement.alert);
-  Problem problem{.alert = announcement.alert,
-                  .member_id = announcement.member_id,
-                  .member = kind.names_member ? announcement.member : announcement.suspect,
-                  .address = announcement.address,
-                  .cause = announcement.cause,
-                  .peer = announcement.peer,
-                  .likely_cause = announcement.likely_cause,
-                  .is_confirmed = announcement.is_confirmed,
-                  .needs_history = diagnosis::NeedsHistory(kind)};
-  if (kind.urgency == diagnosis::Urgency::kEscalating)
-    problem.severity = announcement.is_critical ? "critical" : "warning";
+Problem ToProblem(const diagnosis::AlertCandidate& candidate) {
+  const diagnosis::AlertDefinition& definition = *diagnosis::FindAlertDefinition(candidate.alert);
+  Problem problem{.alert = candidate.alert,
+                  .member_id = candidate.member_id,
+                  .member = definition.names_member ? candidate.member : candidate.suspect,
+                  .address = candidate.address,
+                  .cause = candidate.cause,
+                  .peer = candidate.peer,
+                  .likely_cause = candidate.likely_cause,
+                  .is_confirmed = candidate.is_confirmed,
+                  .needs_history = diagnosis::NeedsHistory(definition)};
+  if (definition.urgency == diagnosis::Urgency::kEscalating)
+    problem.severity = candidate.is_critical ? "critical" : "warning";
   return problem;
 }
 
@@ -59,7 +59,8 @@ Problem ToProblem(const Finding& finding, WallTime now) {
   return problem;
 }
 
-// The members that an outage is about. Those that still respond usually just lack the others.
+// Lists the members behind a cluster outage. Unreachable members take precedence, because those
+// that still respond usually fail only for lack of quorum.
 std::string ListFailedMembers(const diagnosis::Verdict& verdict) {
   for (const std::string_view alert : {"EtcdMemberUnreachable", "EtcdMemberNotWorking"}) {
     std::vector<std::string> names;
@@ -106,7 +107,8 @@ ProblemText ToProblemText(const Finding& finding, const std::string& cluster) {
           .first_step = step.empty() ? "" : step + "."};
 }
 
-// A replica must not overrule its own report, or one good scrape would resolve a flapping fault.
+// A replica does not export as available what it still reports as down. Otherwise, one good scrape
+// would resolve a flapping alert.
 void RenderAvailability(metrics::Page& page, const Subject& subject,
                         const std::vector<Problem>& problems) {
   const auto add = [&](std::uint64_t member_id, bool works) {

@@ -23,21 +23,21 @@ struct Problem {
   std::string cause = {};
   std::string peer = {};
   std::string destination = {};
-  std::string incident = {};  // of a mass deletion, which has only a text
+  std::string incident = {};  // a mass deletion's ID; only in problem_info
 
   Cause likely_cause = Cause::kNone;  // the value, which may change
-  bool is_confirmed = true;           // the rules keep it while the daemon is away
+  bool is_confirmed = true;           // the rules keep it while the daemon is down
   bool needs_history = false;         // a daemon that has just started cannot find it yet
 };
 
 void RenderProblem(metrics::Page& page, const std::string& cluster, const Problem& problem);
-// Also for problems that the rules detect themselves. `cache` may be null.
+// Renders etcdwarden_problem_info, also for problems that the rules detect. `cache` may be null.
 void RenderProblemText(metrics::Page& page, const std::string& cluster, const Problem& problem,
                        ProblemText text, ProblemTextCache* cache, WallTime now);
-// For the rules that compare metrics with a threshold of their own.
+// Renders etcdwarden_alert_suppressed, for the rules that apply their own threshold to a metric.
 void RenderSuppressed(metrics::Page& page, const std::string& cluster,
                       const diagnosis::AlertNames& alerts);
-// The problems of etcd itself. health/backup_problems.h has those of the backups.
+// Renders the problems of etcd itself. For backups, see health/backup_problems.h.
 void RenderProblems(metrics::Page& page, const Subject& subject);
 
 }  // namespace warden::collector

@@ -1,4 +1,4 @@
-// When the members' pages are read.
+// Tests when the members' metrics are read.
 #include "exporter/collector/monitor.h"
 
 #include <gtest/gtest.h>
@@ -48,7 +48,7 @@ class MonitorTest : public ::testing::Test {
   TaskPool pool_{4};  // its tasks use the other fields
 };
 
-TEST_F(MonitorTest, ReadsEachPageOnceInAnIntervalHoweverOftenItIsScraped) {
+TEST_F(MonitorTest, ReadsMetricsOncePerIntervalHoweverOftenItIsScraped) {
   EXPECT_EQ(readings_, 0);
   for (int scrape = 0; scrape < 30; ++scrape) {
     Observe();
@@ -58,14 +58,14 @@ TEST_F(MonitorTest, ReadsEachPageOnceInAnIntervalHoweverOftenItIsScraped) {
   EXPECT_EQ(readings_, 3 * 3);
 }
 
-TEST_F(MonitorTest, CountsAPageThatWasPassedOnAsAReading) {
+TEST_F(MonitorTest, CountsADirectReadAsTheReadingOfItsInterval) {
   for (const config::Endpoint& endpoint : config_.endpoints) monitor_->Read(endpoint, {});
   Observe();
   AwaitReadings();
   EXPECT_EQ(readings_, 3);
 }
 
-TEST_F(MonitorTest, GivesAVerdictWhilePagesHang) {
+TEST_F(MonitorTest, ReturnsAVerdictWhileMetricsRequestsHang) {
   hangs_ = true;
   Observe();
   const diagnosis::Verdict verdict = monitor_->Diagnose({.view = view_});
@@ -91,7 +91,7 @@ TEST_F(MonitorTest, DoesNotTakeAFailedLookupForAClosedPort) {
   EXPECT_FALSE(verdict.Has(Cause::kPathBlocked));
 }
 
-TEST_F(MonitorTest, ReadsAForgottenPeerCertificateAgainAtOnce) {
+TEST_F(MonitorTest, RereadsAPeerCertificateImmediatelyOnANewSuspicion) {
   etcd::MemberList members = testing::MakeList(3);
   members.at(1).peer_urls = {"https://127.0.0.1:2380"};
   testing::FailStatus(view_.endpoints[1]);
