@@ -109,7 +109,8 @@ class Aligner {
     timeline->second[revision] = KeyCounters::Of(record);
   }
 
-  // An entry can fit in both ways, so this follows all revisions at which it may have left etcd.
+  // An entry may be consistent both with creating a revision and with changing nothing, so this
+  // tracks every revision that etcd may have been at. Returns an entry that fits none, or 0.
   std::uint64_t WalkBack(std::uint64_t compaction_index) {
     std::set<std::int64_t> after = {revision_};
     for (const WindowEntry& entry : window_) {

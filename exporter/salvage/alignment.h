@@ -45,7 +45,7 @@ bool MayBeRejected(std::uint64_t index, const mvcc::Contents& contents, const Wa
 Result<std::uint64_t> FindCompactionEntry(const mvcc::Contents& contents, const Wal& wal);
 
 // Returns the index of an entry that contradicts the database, or 0. `revision` is the database's.
-// Requests whose outcome is hard to predict get the benefit of the doubt.
+// A request whose outcome is hard to predict never counts as a contradiction.
 Result<std::uint64_t> FindContradiction(const mvcc::KeySpace& keys, std::int64_t revision,
                                         const Wal& wal, const std::stop_token& stop);
 

@@ -97,9 +97,9 @@ class Auditor {
     if (puts_.size() > kListedRecordsMax) puts_.pop_front();
   }
 
-  // No parent page vouches for the root of a tree, so a stale page there yields a small,
-  // well-formed tree that ends early. A sound tree only ends before its compaction if that removed
-  // the last tombstones and nothing was written since.
+  // The root of a tree has no parent page to be checked against, so a stale page there yields a
+  // small, well-formed tree that ends early. An intact tree only ends before its compaction if that
+  // removed the last tombstones and nothing was written since.
   Status CheckLastRecord() {
     if (last_.main >= compaction_.revision) return {};
     WARDEN_ASSIGN_OR_RETURN(const auto compacted_at, FindCompactionEntry(keys_.contents(), wal_));
@@ -185,16 +185,16 @@ bool MustKeep(const mvcc::KeySpace& keys, const mvcc::Revision& revision,
   return revision.main < compacted && compacted <= finished.main;
 }
 
-struct WitnessRecord {
+struct ReferenceRecord {
   mvcc::Revision revision;
   std::uint64_t digest = 0;
 };
 
 // Returns a bounded number of whole revisions that follow `after`.
-Result<std::vector<WitnessRecord>> ReadWitnessBatch(const mvcc::KeySpace& witness,
-                                                    std::int64_t after,
-                                                    const std::stop_token& stop) {
-  std::vector<WitnessRecord> batch;
+Result<std::vector<ReferenceRecord>> ReadReferenceBatch(const mvcc::KeySpace& reference,
+                                                        std::int64_t after,
+                                                        const std::stop_token& stop) {
+  std::vector<ReferenceRecord> batch;
   const auto add = [&](const mvcc::Entry& entry) {
     const mvcc::Revision revision = entry.record.revision;
     if (batch.size() >= kListedRecordsMax && revision.main != batch.back().revision.main)
@@ -202,7 +202,7 @@ Result<std::vector<WitnessRecord>> ReadWitnessBatch(const mvcc::KeySpace& witnes
     if (revision.main > after) batch.push_back({revision, mvcc::HashOf(entry.raw)});
     return true;
   };
-  WARDEN_RETURN_IF_ERROR(witness.ForEachFrom(after, add, stop));
+  WARDEN_RETURN_IF_ERROR(reference.ForEachFrom(after, add, stop));
   return batch;
 }
 
@@ -231,23 +231,23 @@ Result<Audit> AuditRecords(const mvcc::KeySpace& keys, const Wal& wal,
   return Auditor(keys, wal).Run(stop);
 }
 
-Result<std::int64_t> FindDisagreement(const mvcc::KeySpace& keys, const mvcc::KeySpace& witness,
+Result<std::int64_t> FindDisagreement(const mvcc::KeySpace& keys, const mvcc::KeySpace& reference,
                                       const std::stop_token& stop) {
   std::uint64_t equal = 0;
   std::uint64_t different = 0;
   std::int64_t disagreement = 0;
   for (std::int64_t done = 0;;) {
-    WARDEN_ASSIGN_OR_RETURN(const auto batch, ReadWitnessBatch(witness, done, stop));
+    WARDEN_ASSIGN_OR_RETURN(const auto batch, ReadReferenceBatch(reference, done, stop));
     if (batch.empty()) break;
     auto other = batch.begin();
     const auto compare = [&](const mvcc::Entry& entry) {
       const mvcc::Revision revision = entry.record.revision;
       for (; other != batch.end() && other->revision < revision; ++other) {
-        if (MustKeep(keys, other->revision, witness)) disagreement = other->revision.main;
+        if (MustKeep(keys, other->revision, reference)) disagreement = other->revision.main;
       }
       if (other == batch.end()) return false;
       if (other->revision != revision) {
-        if (MustKeep(witness, revision, keys)) disagreement = revision.main;
+        if (MustKeep(reference, revision, keys)) disagreement = revision.main;
         return true;
       }
       if (other->digest == mvcc::HashOf(entry.raw)) {

@@ -9,13 +9,14 @@
 
 namespace warden::salvage {
 
-// One put can match by chance, because clients repeat themselves.
+// The number of puts needed for a conclusion. One put can match by chance, because clients often
+// write the same value again.
 inline constexpr std::uint64_t kConvincingPuts = 3;
 
 // A zeroed sector inside a long value leaves the page well formed.
 bool HasZeroedSector(const mvcc::Entry& entry);
 
-// Whether two records can be neighbors. Only a compaction leaves gaps.
+// Whether two records can be adjacent. Only a compaction leaves gaps between revisions.
 bool CanFollow(const mvcc::Revision& next, const mvcc::Revision& previous, std::int64_t compaction);
 
 struct Audit {
@@ -33,7 +34,7 @@ Result<Audit> AuditRecords(const mvcc::KeySpace& keys, const Wal& wal, const std
 
 // Returns a revision at which the two copies differ in a way that no compaction explains.
 // Returns 0 if they agree, or if they are mostly unrelated.
-Result<std::int64_t> FindDisagreement(const mvcc::KeySpace& keys, const mvcc::KeySpace& witness,
+Result<std::int64_t> FindDisagreement(const mvcc::KeySpace& keys, const mvcc::KeySpace& reference,
                                       const std::stop_token& stop);
 
 }  // namespace warden::salvage

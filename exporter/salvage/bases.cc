@@ -25,7 +25,7 @@ void CheckTerm(Candidate& candidate, const Wal& wal) {
                                *contents.term, entry.index, entry.term));
 }
 
-// IDs cannot prove a shared history, but they can rule it out.
+// Matching IDs do not establish a shared history, but different IDs rule it out.
 Status CheckMember(Candidate& candidate, const Wal& wal) {
   const mvcc::Contents& before = candidate.keys->contents();
   if (!HasRaftState(before) || wal.ids.member_id == 0) return {};
@@ -42,8 +42,9 @@ Status CheckMember(Candidate& candidate, const Wal& wal) {
   return {};
 }
 
-// If the base's last puts fell into a hole in the WAL, or into its lost end, the puts before them
-// can serve as proof. A copy of the cluster that diverged there would have had to elect a leader.
+// Whether the base ends in a hole in the WAL, or in its lost end, without a change of term. The
+// earlier puts then suffice as evidence, because a copy of the cluster that diverged there would
+// have had to elect a leader.
 bool SpansHole(const Candidate& candidate, const Wal& wal) {
   const std::uint64_t index = candidate.base.index;
   const std::size_t after_hole =
@@ -55,7 +56,7 @@ bool SpansHole(const Candidate& candidate, const Wal& wal) {
   return wal.entries[after_hole].term == term;
 }
 
-void CheckReach(Candidate& candidate, const Wal& wal) {
+void CheckWalCoverage(Candidate& candidate, const Wal& wal) {
   const std::uint64_t index = candidate.base.index;
   if (!wal.RunUpTo(index).empty() || !wal.RunAfter(index).empty()) return;
   const WalEntries later = wal.After(index);
@@ -87,7 +88,7 @@ bool DirectlyFollowsRestore(const Candidate& candidate, const Wal& wal) {
          std::ranges::count(members, wal.ids.member_id, &mvcc::Member::id) > 0;
 }
 
-void RequireProof(Candidate& candidate, const Audit& audit, const Wal& wal) {
+void RequireSharedHistory(Candidate& candidate, const Audit& audit, const Wal& wal) {
   const bool has_extra_puts = IsFullyLogged(candidate.base, wal) && audit.unlogged_puts > 0;
   if (audit.altered_revision != 0 || (has_extra_puts && !audit.predates_wal)) {
     candidate.Reject(Flaw::kOtherHistory, "it has writes that this member never received");
@@ -101,7 +102,7 @@ void RequireProof(Candidate& candidate, const Audit& audit, const Wal& wal) {
 }
 
 // Whether the WAL has lost the entry after the base, as opposed to etcd having purged it.
-bool IsCutOffFromWal(const Base& base, const Wal& wal) {
+bool IsNextEntryLost(const Base& base, const Wal& wal) {
   if (!wal.RunAfter(base.index).empty()) return false;
   return wal.After(base.index).empty() || !wal.damage.empty();
 }
@@ -121,7 +122,7 @@ void SuspectTornValues(std::vector<Candidate>& candidates, const Wal& wal, bool 
     if (is_file_damaged) {
       each.Suspect(
           "other pages of the file are damaged, and the WAL cannot confirm its newest values");
-    } else if (each.suspicion.empty() && IsCutOffFromWal(each.base, wal)) {
+    } else if (each.suspicion.empty() && IsNextEntryLost(each.base, wal)) {
       each.suspicion =
           "its newest writes are missing from the WAL, so their values cannot be checked for "
           "corruption";
@@ -142,28 +143,29 @@ void SuspectLostRevisions(std::vector<Candidate>& candidates) {
   }
 }
 
-// Whether no damage can hide in the base. The WAL cannot vouch for what a compaction has left.
-bool IsCertain(const Candidate& candidate) {
+// Whether the base cannot contain undetected damage. The WAL cannot show whether a compaction left
+// the right records.
+bool IsFullyVerified(const Candidate& candidate) {
   if (candidate.has_checksum || candidate.base.kind == BaseKind::kEmpty) return true;
   return candidate.unverified_records == 0 && candidate.keys->contents().compaction().revision == 0;
 }
 
-Status ConsultWitnesses(Candidate& candidate, std::vector<Candidate>& all,
-                        const std::stop_token& stop) {
-  if (IsCertain(candidate)) return {};
-  for (Candidate& witness : all) {
-    const bool is_credible = !witness.rejection || witness.rejection->flaw == Flaw::kGap ||
-                             witness.rejection->flaw == Flaw::kUnproven;
-    if (&witness == &candidate || !witness.keys || !is_credible) continue;
+Status CompareWithOtherCopies(Candidate& candidate, std::vector<Candidate>& all,
+                              const std::stop_token& stop) {
+  if (IsFullyVerified(candidate)) return {};
+  for (Candidate& reference : all) {
+    const bool is_credible = !reference.rejection || reference.rejection->flaw == Flaw::kGap ||
+                             reference.rejection->flaw == Flaw::kUnproven;
+    if (&reference == &candidate || !reference.keys || !is_credible) continue;
     WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision,
-                            FindDisagreement(*candidate.keys, *witness.keys, stop));
+                            FindDisagreement(*candidate.keys, *reference.keys, stop));
     if (revision == 0) continue;
     const auto reject = [revision](Candidate& one, const Candidate& other) {
       one.Suspect(fmt::format("it differs from {} at revision {}", Describe(other.base), revision));
     };
-    reject(candidate, witness);
+    reject(candidate, reference);
     // Without a checksum, either of the two can be the damaged one.
-    if (!IsCertain(witness)) reject(witness, candidate);
+    if (!IsFullyVerified(reference)) reject(reference, candidate);
     break;
   }
   return {};
@@ -178,7 +180,7 @@ bool HasRaftState(const mvcc::Contents& contents) {
 Result<Audit> JudgeCandidate(Candidate& candidate, const Wal& wal, const std::stop_token& stop) {
   // etcd replaces a missing or empty file with a new database before it fails.
   if (candidate.base.index == 0) candidate.Reject(Flaw::kDamaged, "it contains no data");
-  if (!candidate.is_own()) CheckReach(candidate, wal);
+  if (!candidate.is_own()) CheckWalCoverage(candidate, wal);
   CheckTerm(candidate, wal);
 
   WARDEN_ASSIGN_OR_RETURN(Audit audit, AuditRecords(*candidate.keys, wal, stop));
@@ -194,7 +196,7 @@ Result<Audit> JudgeCandidate(Candidate& candidate, const Wal& wal, const std::st
     candidate.Reject(Flaw::kOtherHistory,
                      fmt::format("its records contradict WAL entry {}", entry));
   }
-  if (!candidate.is_own()) RequireProof(candidate, audit, wal);
+  if (!candidate.is_own()) RequireSharedHistory(candidate, audit, wal);
   const bool overlaps_wal = candidate.shares_puts || !wal.RunUpTo(candidate.base.index).empty();
   if (candidate.base.kind == BaseKind::kOlderMetaPage && !overlaps_wal) {
     candidate.Reject(Flaw::kUnproven,
@@ -221,7 +223,7 @@ Status JudgeCandidates(std::vector<Candidate>& candidates, const Wal& wal, const
     const Result<Audit> audit = JudgeCandidate(candidate, wal, env.stop);
     WARDEN_RETURN_IF_ERROR(candidate.CheckUnchanged());
     WARDEN_RETURN_IF_ERROR(audit.status());
-    // Data from before the first entry shows that the cluster was created around a database.
+    // Data from before the first entry shows that the cluster started from an existing database.
     const bool is_related = candidate.is_own() || !candidate.rejection;
     if (is_related && audit->predates_wal && IsFullyLogged(candidate.base, wal))
       begins_empty = false;
@@ -250,11 +252,11 @@ Result<Candidate*> ChooseBase(std::vector<Candidate>& candidates, const Wal& wal
   std::ranges::stable_sort(ranking, std::greater<>(), [&](const Candidate* candidate) {
     const Base& base = candidate->base;
     const std::uint64_t reach = base.index + EntriesFor(base, wal, has_etcd).size();
-    return std::tuple(reach, IsCertain(*candidate), base.index);
+    return std::tuple(reach, IsFullyVerified(*candidate), base.index);
   });
   for (Candidate* candidate : ranking) {
     if (!candidate->rejection)
-      WARDEN_RETURN_IF_ERROR(ConsultWitnesses(*candidate, candidates, env.stop));
+      WARDEN_RETURN_IF_ERROR(CompareWithOtherCopies(*candidate, candidates, env.stop));
     if (!candidate->rejection) return candidate;
   }
   return nullptr;

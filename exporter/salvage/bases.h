@@ -16,15 +16,16 @@ bool HasRaftState(const mvcc::Contents& contents);
 Result<Audit> JudgeCandidate(Candidate& candidate, const Wal& wal, const std::stop_token& stop);
 
 // Rejects the candidates that do not fit the WAL, and adds the empty base if that fits. A file in
-// the member's directory fits unless there is evidence against it. Any other file needs proof.
+// the member's directory fits unless there is evidence against it. Any other file needs evidence
+// that it shares the WAL's history.
 Status JudgeCandidates(std::vector<Candidate>& candidates, const Wal& wal, const Request& request,
                        const Env& env);
 
 // The entries that can be applied to the base.
 WalEntries EntriesFor(const Base& base, const Wal& wal, bool has_etcd);
 
-// Returns the candidate that reaches furthest, or nullptr. A database that disagrees with another
-// copy is rejected on the way.
+// Returns the candidate whose replay reaches the highest Raft index, or nullptr. Also rejects a
+// database that disagrees with another copy.
 Result<Candidate*> ChooseBase(std::vector<Candidate>& candidates, const Wal& wal, bool has_etcd,
                               const Env& env);
 

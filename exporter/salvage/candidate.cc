@@ -87,7 +87,7 @@ Result<snapshot::Verification> VerifyPages(const Candidate& candidate, const Env
 
 Status VerifyCandidate(Candidate& candidate, const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const snapshot::Verification verified, VerifyPages(candidate, env));
-  // Even a damaged database can show how far the member had come.
+  // Even a damaged database can show which Raft index the member had reached.
   if (verified.inspection)
     candidate.base.index = verified.inspection->contents.consistent_index.value_or(0);
   if (!verified.ok()) {

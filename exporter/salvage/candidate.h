@@ -1,4 +1,4 @@
-// Opens the possible bases, and verifies what each file can show by itself.
+// Opens the files that could serve as a base, and runs the checks that need no other file.
 #pragma once
 
 #include <memory>
@@ -24,7 +24,7 @@ struct Candidate {
   std::optional<mvcc::KeySpace> keys = {};           // absent if it is damaged
 
   bool has_checksum = false;
-  bool is_forced = false;    // the caller insists on this file of the member
+  bool is_forced = false;    // the caller accepts this file even if it is suspect
   bool shares_puts = false;  // with the WAL
   std::string suspicion = {};
   std::uint64_t unverified_records = 0;

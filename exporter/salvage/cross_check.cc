@@ -63,7 +63,7 @@ class LiveKeyCheck {
       WARDEN_ASSIGN_OR_RETURN(const std::string request, wal_.ReadRequest(entry));
       AddWrite(ParseProposal(request), entry.index);
     }
-    for (const auto& [name, key] : keys_) Conclude(key);
+    for (const auto& [name, key] : keys_) CheckKey(key);
     return verdict_;
   }
 
@@ -94,7 +94,7 @@ class LiveKeyCheck {
 
   void AddLeaf(const std::vector<mvcc::Record>& records) {
     for (const mvcc::Record& record : records) {
-      // A subtree looks like a whole tree, but the leaves to its left give it away.
+      // A subtree looks like a whole tree, except that leaves with earlier revisions exist.
       if (records.back().revision < first_) {
         KeyEvidence& key = keys_[std::string(record.key)];
         key.earlier_revision = record.revision.main;
@@ -110,7 +110,8 @@ class LiveKeyCheck {
     }
   }
 
-  // Whether the conditions held if the base is right. A wrong "yes" can only reject the base.
+  // Whether the conditions held, assuming that the base is correct. A false positive is safe,
+  // because it can only reject the base.
   bool HasSucceeded(const Proposal& proposal, std::uint64_t index) const {
     const bool only_deletes = std::ranges::none_of(proposal.operations, &Operation::is_put);
     return std::ranges::all_of(proposal.conditions, [&](const Condition& condition) {
@@ -149,7 +150,7 @@ class LiveKeyCheck {
     }
   }
 
-  void Conclude(const KeyEvidence& key) {
+  void CheckKey(const KeyEvidence& key) {
     if (HasEnded(key.counters.lease))
       Fail(fmt::format("the lease of revision {} is missing", key.counters.mod_revision));
     if (key.is_live() || key.may_expire) return;

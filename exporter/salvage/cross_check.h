@@ -1,4 +1,4 @@
-// Additional checks for a base that no meta page vouches for. They use the whole WAL and every leaf
+// Additional checks for a base that no meta page refers to. They use the whole WAL and every leaf
 // of the damaged file, and fail with kDataLoss and a clause about the base.
 #pragma once
 

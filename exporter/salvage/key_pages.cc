@@ -67,7 +67,7 @@ LeafRun KeyPages::Descend(const Child& start, int depth, std::size_t& budget) co
 
   for (const Child& child : page.children) {
     if (child.first <= run.last) return run;
-    // The substitutes for a first child are those for this page.
+    // A copy of the first child starts at the same revision as this page, so the caller tries it.
     const LeafRun below = run.leaves.empty() ? Descend(child, depth + 1, budget)
                                              : DescendOrSubstitute(child, depth + 1, budget);
     run.leaves.insert(run.leaves.end(), below.leaves.begin(), below.leaves.end());

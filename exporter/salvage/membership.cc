@@ -18,8 +18,8 @@ ParsedJson ParseAttributes(std::string_view text) {
       .value_or(ParsedJson::object());
 }
 
-// raftpb.ConfChange, whose context is the member as JSON.
-void FollowConfChange(std::string_view change, mvcc::MemberList& members) {
+// Applies a raftpb.ConfChange, whose context is the member as JSON.
+void ApplyConfChange(std::string_view change, mvcc::MemberList& members) {
   enum Type : std::uint64_t { kAddVoter, kRemove, kUpdate, kAddLearner };
   const std::uint64_t type = mvcc::ReadNumber(change, 2);
   const std::uint64_t id = mvcc::ReadNumber(change, 3);
@@ -50,7 +50,7 @@ void RaiseVersion(std::string_view version, mvcc::Contents& contents) {
 }
 
 // Up to etcd 3.5, versions and attributes are set through the v2 store.
-void FollowV2Request(std::string_view request, mvcc::Contents& contents) {
+void ApplyV2Request(std::string_view request, mvcc::Contents& contents) {
   const std::string_view path = mvcc::ReadBytes(request, 3);
   const std::string_view value = mvcc::ReadBytes(request, 4);
   if (path == "/0/version") RaiseVersion(value, contents);
@@ -62,7 +62,7 @@ void FollowV2Request(std::string_view request, mvcc::Contents& contents) {
   }
 }
 
-void FollowV3Request(std::string_view request, mvcc::Contents& contents) {
+void ApplyV3Request(std::string_view request, mvcc::Contents& contents) {
   constexpr std::uint32_t kSetVersion = 1300;
   constexpr std::uint32_t kSetAttributes = 1301;
   RaiseVersion(mvcc::ReadBytes(mvcc::ReadBytes(request, kSetVersion), 1), contents);
@@ -97,15 +97,16 @@ Result<mvcc::Contents> FollowMembership(mvcc::Contents contents, const Wal& wal,
     if (entry.kind != EntryKind::kConfChange && entry.kind != EntryKind::kCluster) continue;
     WARDEN_ASSIGN_OR_RETURN(const std::string request, wal.ReadRequest(entry));
     if (entry.kind == EntryKind::kConfChange) {
-      FollowConfChange(request, contents.members);
+      ApplyConfChange(request, contents.members);
       contents.voters.clear();
     } else if (mvcc::ReadBytes(request, 2) == "PUT") {
-      FollowV2Request(request, contents);
+      ApplyV2Request(request, contents);
     } else {
-      FollowV3Request(request, contents);
+      ApplyV3Request(request, contents);
     }
   }
-  // Some versions keep a stale member list, so the base's voters are better while they are valid.
+  // Some etcd versions keep a stale member list, so prefer the base's voting members unless a
+  // configuration change has invalidated them.
   if (!contents.voters.empty()) return contents;
   for (const mvcc::Member& member : contents.members) {
     if (!member.is_learner) contents.voters.push_back(member.id);

@@ -23,8 +23,8 @@ Result<std::string> DigestFile(const ReadableFile& file, std::uint64_t size_byte
 }
 
 // The meta pages are written last, so the digest needs a second pass over the file.
-Result<mvcc::Inspection> VerifyAndSeal(const Files::Path& path, WritableFile& output,
-                                       const Env& env) {
+Result<mvcc::Inspection> VerifyAndAppendTrailer(const Files::Path& path, WritableFile& output,
+                                                const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const auto written, env.files.Open(path));
   WARDEN_ASSIGN_OR_RETURN(const FileState state, written->State());
   auto inspection = std::async(std::launch::async, [&] {
@@ -57,7 +57,8 @@ Result<mvcc::Inspection> WriteSnapshot(const Files::Path& path,
 
   const auto write = [&]() -> Result<mvcc::Inspection> {
     WARDEN_RETURN_IF_ERROR(fill(**output));
-    WARDEN_ASSIGN_OR_RETURN(mvcc::Inspection inspection, VerifyAndSeal(current, **output, env));
+    WARDEN_ASSIGN_OR_RETURN(mvcc::Inspection inspection,
+                            VerifyAndAppendTrailer(current, **output, env));
     WARDEN_RETURN_IF_ERROR(env.files.RenameNew(current, path));
     current = path;
     WARDEN_RETURN_IF_ERROR(env.files.SyncDirectory(std::filesystem::absolute(path).parent_path()));

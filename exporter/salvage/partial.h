@@ -1,5 +1,5 @@
 // The last resort: builds a snapshot from the readable leaf pages of a damaged database and the
-// values in the WAL. Nothing proves that the cluster was ever in that state, so the file is labeled
+// values in the WAL. The cluster may never have been in that state, so the file is labeled
 // (bbolt::Meta::is_partial).
 #pragma once
 
@@ -52,7 +52,7 @@ inline constexpr ErrorReason kNoReadableKeys{"no_readable_keys"};
 Result<PartialReport> RebuildPartial(const Files::Path& database, const Files::Path& wal_dir,
                                      const Files::Path& output, const Env& env);
 
-// Sentences on what may be missing, stale or deleted earlier.
+// Returns sentences that tell the user which keys may be missing, stale or wrongly restored.
 std::vector<std::string> DescribeRisks(const PartialReport& report);
 
 }  // namespace warden::salvage

@@ -15,7 +15,7 @@
 namespace warden::salvage {
 namespace {
 
-// Each attempt reads the whole file several times.
+// The attempts are limited, because each one reads the whole file several times.
 constexpr std::size_t kRootsRead = 32;
 constexpr std::size_t kRootsTried = 3;
 constexpr std::size_t kRunsTried = 3;
@@ -44,7 +44,7 @@ class Reconstruction {
     if (!meta_roots_.contains(roots_.front().root_page)) {
       Candidate whole = NewCandidate(BaseKind::kFoundRoot);
       whole.view = bbolt::WithMeta(*database_.file, AtRoot(roots_.front().root_page).meta());
-      WARDEN_RETURN_IF_ERROR(Judge(whole));
+      WARDEN_RETURN_IF_ERROR(Validate(whole));
       if (!whole.rejection) return whole;
     }
     WARDEN_RETURN_IF_ERROR(AddLoggedCompactions());
@@ -79,7 +79,7 @@ class Reconstruction {
       meta_roots_.insert(meta->root);
       // A branch that no root refers to may be a subtree, which only the leaves to its left reveal.
       // If the file has lost its start or its end, those may all be gone.
-      if (meta->page_count <= pages_.meta().page_count) tops_ = key_pages_.ListBranches();
+      if (meta->page_count <= pages_.meta().page_count) key_roots_ = key_pages_.ListBranches();
     }
     return {};
   }
@@ -93,7 +93,7 @@ class Reconstruction {
     for (const bbolt::PageId page : pages) {
       WARDEN_ASSIGN_OR_RETURN(Remains root, ReadSmallBuckets(AtRoot(page), env_.stop));
       const std::uint64_t index = root.contents.consistent_index.value_or(0);
-      tops_.insert(root.key_root);
+      key_roots_.insert(root.key_root);
       compaction_ = std::max(compaction_, root.contents.compaction().revision);
       // Values that fell into a hole in the WAL were written recently, and cannot be checked.
       const WalEntries run = wal_.RunUpTo(index);
@@ -128,7 +128,7 @@ class Reconstruction {
   }
 
   Result<Candidate> TryOlderRecords() const {
-    std::vector<LeafRun> runs = key_pages_.FindRuns(tops_, compaction_);
+    std::vector<LeafRun> runs = key_pages_.FindRuns(key_roots_, compaction_);
     if (runs.empty()) {
       return Refuse(fmt::format("the pages up to revision {} are not all intact",
                                 std::max<std::int64_t>(compaction_, 2)));
@@ -161,11 +161,11 @@ class Reconstruction {
     WARDEN_RETURN_IF_ERROR(written);
     WARDEN_RETURN_IF_ERROR(copy->Close());
     WARDEN_ASSIGN_OR_RETURN(candidate.view, env_.files.Open(path));
-    WARDEN_RETURN_IF_ERROR(Judge(candidate));
+    WARDEN_RETURN_IF_ERROR(Validate(candidate));
     return candidate;
   }
 
-  Status Judge(Candidate& candidate) const {
+  Status Validate(Candidate& candidate) const {
     WARDEN_RETURN_IF_ERROR(VerifyCandidate(candidate, env_));
     if (candidate.rejection) return {};
     WARDEN_RETURN_IF_ERROR(JudgeCandidate(candidate, wal_, env_.stop).status());
@@ -183,8 +183,8 @@ class Reconstruction {
   const Env& env_;
   KeyPages key_pages_;
   std::set<bbolt::PageId> meta_roots_;
-  std::set<bbolt::PageId> tops_;  // pages that may be the root of the `key` bucket
-  std::vector<Remains> roots_;    // the newest first
+  std::set<bbolt::PageId> key_roots_;  // pages that may be the root of the `key` bucket
+  std::vector<Remains> roots_;         // the newest first
   std::int64_t compaction_ = 0;
   bool is_beyond_wal_ = false;
 };

@@ -9,7 +9,7 @@
 
 namespace warden::salvage {
 
-// Returns a judged candidate, which may be rejected, or nothing if there are no pages or no WAL.
+// Returns a validated candidate, which may be rejected, or nullopt if there are no pages or no WAL.
 // The candidate can own a copy of the records in `scratch`.
 Result<std::optional<Candidate>> ReconstructBase(const Candidate& database, const Wal& wal,
                                                  const Files::Path& scratch, const Env& env);

@@ -130,8 +130,8 @@ class Replayer {
         .peer_url = self().peer_urls.front(),
         .database_bytes = EstimateDatabaseBytes(replay_.base, replay_.entries)};
     WARDEN_RETURN_IF_ERROR(drill::RunEtcdUntil(start, is_done, env_.After(replay_.timeout)));
-    WARDEN_ASSIGN_OR_RETURN(const bool is_stored, HasMarker(progress));
-    if (is_stored) return {};
+    WARDEN_ASSIGN_OR_RETURN(const bool has_marker, HasMarker(progress));
+    if (has_marker) return {};
     return {Code::kAborted, "etcd stopped before it had stored all entries",
             "run the command again"};
   }

@@ -1,4 +1,4 @@
-// What a salvage recovers and what it loses, as plain data that can travel between hosts.
+// What a salvage recovers and what it loses, as plain data that can be sent to another host.
 #pragma once
 
 #include <cstdint>
@@ -56,7 +56,7 @@ struct Rejection {
 
 enum class WalEnd : std::uint8_t {
   kClean,
-  kTorn,     // damaged or cut off, so an unknown number of entries may have followed
+  kTorn,     // damaged or truncated, so an unknown number of entries may have followed
   kMissing,  // no readable WAL, or it ends before entries that are known to have existed
 };
 std::string_view WalEndName(WalEnd end);  // "clean", "torn", "missing"
@@ -90,7 +90,7 @@ struct Report {
   std::string replayed_by;      // "3.5.16"; empty if etcd did not have to run
   Status not_replayed;          // kNoEtcd if entries were left out for lack of an etcd binary
 
-  // Whether nothing suggests that the member had other v3 data than the result.
+  // Whether the result has all of the member's v3 data, as far as is known.
   bool is_complete() const {
     return lost_writes + unreadable_entries == 0 && wal_end == WalEnd::kClean &&
            not_replayed.ok() && suspicion.empty();

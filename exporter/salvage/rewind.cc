@@ -120,10 +120,10 @@ Result<std::vector<Anchor>> Rewind::FindAnchors(const std::stop_token& stop) con
     const std::uint64_t digest = DigestPut(record.key, record.value);
     const std::uint64_t index = wal.FindPut(digest, wal.known_index);
     streak = index == 0 ? 0 : streak + 1;
-    // The audit of the copy cannot do this, because the sectors have other boundaries there.
+    // Check for zeroed sectors here, because the copy that is audited has other sector boundaries.
     if (index == 0) return !HasZeroedSector(entry);
 
-    // Clients repeat themselves, so only a put that occurs once identifies its entry.
+    // Clients can write the same value again, so only a unique put identifies its entry.
     if (wal.FindPut(digest, index - 1) != 0) return true;
     matches[index].insert(last_revision);
     const bool is_in_reach = index >= barrier && index <= root.contents.consistent_index;
@@ -133,7 +133,7 @@ Result<std::vector<Anchor>> Rewind::FindAnchors(const std::stop_token& stop) con
   };
   WARDEN_RETURN_IF_ERROR(VisitIntactRecords(*this, match, stop));
 
-  // The damage may have cut the last revision in two.
+  // Skip the last revision, whose remaining records may be lost, and entries that match several.
   std::erase_if(anchors, [&](const Anchor& anchor) {
     return anchor.revision == last_revision || matches[anchor.entry.index].size() > 1;
   });

@@ -42,7 +42,7 @@ class SalvageRun {
 
   Result<Report> Plan(std::vector<Rejection>* rejected) {
     report_ = {};
-    program_.reset();
+    etcd_binary_.reset();
     WARDEN_RETURN_IF_ERROR(ChooseBaseAndEtcd());
 
     for (const Candidate& candidate : candidates_) {
@@ -55,7 +55,7 @@ class SalvageRun {
 
     const std::uint64_t bytes = EstimateDatabaseBytes(*base_, entries_);
     // EtcdDiskBytes allows for a second copy, which covers an output on the same disk.
-    const std::uint64_t needed = program_ ? drill::EtcdDiskBytes(bytes) : bytes;
+    const std::uint64_t needed = etcd_binary_ ? drill::EtcdDiskBytes(bytes) : bytes;
     WARDEN_RETURN_IF_ERROR(machine::CheckRoom(env_.files, request_.scratch, needed).status());
     return report_;
   }
@@ -66,7 +66,7 @@ class SalvageRun {
     WARDEN_RETURN_IF_ERROR(machine::CheckRoom(env_.files, directory, bytes).status());
     const datadir::BucketEdits edits = MembershipEdits(contents_);
     const auto fill = [&](WritableFile& file) -> Status {
-      if (program_) return ReplayInto(file, edits);
+      if (etcd_binary_) return ReplayInto(file, edits);
       WARDEN_RETURN_IF_ERROR(Confirm(*base_->keys));
       return base_->CopyTo(file, edits, env_);
     };
@@ -76,7 +76,7 @@ class SalvageRun {
     return report_;
   }
 
-  // Whether Write has disproved the base.
+  // Whether Write() has rejected the base, because the result contradicted the damaged database.
   bool is_base_rejected() const { return base_->rejection.has_value(); }
 
  private:
@@ -99,13 +99,13 @@ class SalvageRun {
   Status ChooseBaseAndEtcd() {
     WARDEN_RETURN_IF_ERROR(Choose(/*has_etcd=*/true));
     if (std::ranges::none_of(entries_, &WalEntry::needs_etcd)) return {};
-    const auto program = FindReplayEtcd(contents_.cluster_version, request_, env_);
-    if (program.ok()) program_ = *program;
-    if (!program.status().Is(kNoEtcd)) return program.status();
+    const auto binary = FindReplayEtcd(contents_.cluster_version, request_, env_);
+    if (binary.ok()) etcd_binary_ = *binary;
+    if (!binary.status().Is(kNoEtcd)) return binary.status();
 
     const std::uint64_t possible = last_index();
     WARDEN_RETURN_IF_ERROR(Choose(/*has_etcd=*/false));
-    if (base_ == nullptr || last_index() < possible) report_.not_replayed = program.error();
+    if (base_ == nullptr || last_index() < possible) report_.not_replayed = binary.error();
     return {};
   }
 
@@ -137,10 +137,10 @@ class SalvageRun {
     report_.wal_damage = wal_.damage;
     const std::string& version = contents_.cluster_version;
     report_.cluster_version = version.substr(0, version.rfind('.'));
-    if (program_) report_.replayed_by = program_->version;
+    if (etcd_binary_) report_.replayed_by = etcd_binary_->version;
   }
 
-  // The highest raft index of which the member's files or a related snapshot have a trace.
+  // Returns the highest Raft index that appears in the member's files or a related snapshot.
   Result<std::uint64_t> FindKnownIndex() const {
     std::uint64_t known = std::max(wal_.known_index, last_index());
     if (request_.trusts_database) return known;
@@ -178,7 +178,7 @@ class SalvageRun {
     const Replay replay{.base = *base_,
                         .wal = wal_,
                         .entries = entries_,
-                        .program = *program_,
+                        .program = *etcd_binary_,
                         .directory = std::filesystem::absolute(scratch->path()),
                         .timeout = request_.timeout};
     WARDEN_ASSIGN_OR_RETURN(const Files::Path path, RunReplay(replay, env_));
@@ -196,9 +196,9 @@ class SalvageRun {
   std::vector<Candidate> candidates_;
   Wal wal_;
   Candidate* base_ = nullptr;
-  WalEntries entries_;                         // those that follow the base
-  mvcc::Contents contents_;                    // the base's, with the membership after the entries
-  std::optional<drill::EtcdProgram> program_;  // absent if etcd does not run
+  WalEntries entries_;       // those that follow the base
+  mvcc::Contents contents_;  // the base's, with the membership after the entries
+  std::optional<drill::EtcdProgram> etcd_binary_;  // absent if etcd does not run
   Report report_;
 };
 

@@ -83,7 +83,7 @@ class KeyCollector {
       if (!record.is_tombstone && !is_compacted) records.push_back(record);
     }
 
-    // Damage to a key's name gives one revision two keys. The more trustworthy one stays.
+    // A damaged key name can give one revision two keys. Keep the more trustworthy record.
     std::ranges::sort(records, {}, [](const SurvivingRecord& record) {
       return std::tuple(record.revision, record.is_suspect, !record.is_linked, record.page);
     });

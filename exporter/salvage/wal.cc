@@ -159,8 +159,8 @@ class WalIndexer {
     }
   }
 
-  // A cluster can be created around a copied database. Its clients then refer to more revisions
-  // than the entries can have made. One client can be wrong, so the majority decides.
+  // Estimates whether the cluster started from a copied database. Its clients then refer to more
+  // revisions than the entries can have created. One client can be wrong, so the majority decides.
   void VoteOnRevision(std::int64_t revision, std::uint64_t index) {
     if (revision > 0) revision_votes_ += static_cast<std::uint64_t>(revision) <= index ? 1 : -1;
   }

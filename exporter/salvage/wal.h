@@ -54,7 +54,7 @@ struct Wal {
   bool has_v2_writes = false;
   std::vector<std::string> damage;
 
-  // What a base is checked against.
+  // The next fields summarize the requests, so that a base can be checked against them.
   std::vector<LoggedPut> puts;                 // sorted
   std::set<std::uint64_t> keys_without_value;  // hashes of the keys of puts that keep the value
   std::vector<LeaseEvent> lease_events;        // ascending

@@ -16,7 +16,7 @@ struct MergedKey {
   std::optional<bool> exists = {};  // unknown if nothing about the key has survived
   std::int64_t stale_revision = 0;  // its mod revision is known to be higher
   bool is_current = false;          // nothing can have replaced the version on a page so far
-  bool is_in_doubt = false;         // a write with an unknown outcome may have deleted that version
+  bool may_be_deleted = false;      // a write with an unknown outcome may have deleted that version
   bool is_on_page = false;
   std::int64_t lease = 0;
   bool is_changed = false;  // since the version on a page
@@ -92,7 +92,7 @@ class WalMerger {
       const MergedKey& key = Track(condition.key)->second;
       if (index <= key.page_index) return std::nullopt;
       if (condition.value == 0) {
-        if (key.is_in_doubt) return std::nullopt;
+        if (key.may_be_deleted) return std::nullopt;
         if (key.exists.value_or(false)) return false;
         continue;
       }
@@ -141,7 +141,7 @@ class WalMerger {
         if (operation.is_put && key->exists.value_or(false)) continue;
         *key = {.page_index = key->page_index,
                 .stale_revision = key->stale_revision,
-                .is_in_doubt = key->is_on_page && (key->is_in_doubt || !key->is_changed),
+                .may_be_deleted = key->is_on_page && (key->may_be_deleted || !key->is_changed),
                 .is_on_page = key->is_on_page};
       }
     }
@@ -152,7 +152,7 @@ class WalMerger {
     key.exists = false;
     key.is_changed = true;
     key.is_current = false;
-    key.is_in_doubt = false;
+    key.may_be_deleted = false;
     key.put.reset();
   }
 

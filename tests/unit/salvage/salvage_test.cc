@@ -38,7 +38,7 @@ class SalvageTest : public ::testing::Test {
     dir.Write(fmt::format("member/wal/{}", datadir::kWalFileName), bytes + std::string(64, '\0'));
   }
 
-  Report Examined() {
+  Report ExamineOrFail() {
     StoreWal(member.wal.bytes());
     const Result<Report> report = Examine(request, {});
     EXPECT_TRUE(report.ok()) << report.status().message();
@@ -56,7 +56,7 @@ class SalvageTest : public ::testing::Test {
     return std::nullopt;
   }
 
-  void GiveSnapshotOf(SimulatedMember& source) {
+  void AddSnapshotOf(SimulatedMember& source) {
     source.Save(dir / "cron.db");
     request.snapshots = {dir / "cron.db"};
   }
@@ -82,9 +82,9 @@ TEST_F(SalvageTest, ASnapshotOfTheSameHistoryLosesNothing) {
   for (std::uint32_t seed = 0; seed < 20; ++seed) {
     SCOPED_TRACE(seed);
     member = OldMember(seed);
-    GiveSnapshotOf(member);
+    AddSnapshotOf(member);
     member.Work(static_cast<int>(seed));
-    const Report report = Examined();
+    const Report report = ExamineOrFail();
     EXPECT_EQ(report.base.kind, BaseKind::kSnapshot);
     EXPECT_EQ(report.replayed_writes, seed);
     EXPECT_TRUE(report.is_complete());
@@ -113,13 +113,13 @@ TEST_F(SalvageTest, ACloneWithTheSameIdsAndNumbersIsRejected) {
   for (const int identical_writes : {0, 400}) {
     clone.Work(identical_writes);
     member.Work(identical_writes);
-    GiveSnapshotOf(clone);
+    AddSnapshotOf(clone);
     EXPECT_EQ(FlawOf(BaseKind::kSnapshot), Flaw::kOtherHistory);
   }
 }
 
 TEST_F(SalvageTest, ASnapshotMustOverlapTheWal) {
-  GiveSnapshotOf(member);
+  AddSnapshotOf(member);
   member.PurgeWal();
   EXPECT_EQ(FlawOf(BaseKind::kSnapshot), Flaw::kAheadOfWal);
   member.Work(5);
@@ -136,14 +136,14 @@ TEST_F(SalvageTest, ABackupTakenRightAfterARestoreNeedsNoSharedWrite) {
   member.wal.Add(datadir::RecordType::kSnapshot, MessageWriter().Varint(1, 1).Varint(2, 1));
   member.Log({});
   SimulatedMember restored = member;
-  GiveSnapshotOf(restored);
+  AddSnapshotOf(restored);
   member.Work(5);
-  EXPECT_EQ(Examined().replayed_writes, 5U);
+  EXPECT_EQ(ExamineOrFail().replayed_writes, 5U);
 
   restored.buckets["members"] = {{"2", R"({"id":2})"}};
   for (const char* version : {"3.8.0", "3.4.0"}) {
     restored.buckets["cluster"]["clusterVersion"] = version;
-    GiveSnapshotOf(restored);
+    AddSnapshotOf(restored);
     EXPECT_NE(FlawOf(BaseKind::kSnapshot), std::nullopt);
   }
 }
@@ -154,7 +154,7 @@ TEST_F(SalvageTest, AValueThatDiffersFromTheWalIsNotPartOfTheBase) {
   const auto flipped = static_cast<std::int64_t>(member.revision);
   member.Work(400);  // more than the alignment check reads
   member.Save(database);
-  const Report report = Examined();
+  const Report report = ExamineOrFail();
   EXPECT_LT(report.base.revision, flipped);
   EXPECT_TRUE(report.is_complete());
 }
@@ -165,10 +165,10 @@ TEST_F(SalvageTest, AZeroedSectorIsSuspectUnlessTheFileIsNamed) {
   EXPECT_EQ(FlawOf(BaseKind::kDatabase), Flaw::kSuspect);
   request.snapshots = {database};
   EXPECT_EQ(FlawOf(BaseKind::kDatabase), std::nullopt);
-  EXPECT_FALSE(Examined().is_complete());
+  EXPECT_FALSE(ExamineOrFail().is_complete());
 
   // A copy of the file has no trailer either.
-  GiveSnapshotOf(member);
+  AddSnapshotOf(member);
   std::filesystem::resize_file(dir / "cron.db", std::filesystem::file_size(database) - 32);
   EXPECT_EQ(FlawOf(BaseKind::kSnapshot), Flaw::kSuspect);
 }
@@ -181,23 +181,23 @@ TEST_F(SalvageTest, ValuesBeyondTheWalNeedConsentAndAreLabeled) {
   EXPECT_EQ(FlawOf(BaseKind::kDatabase), Flaw::kSuspect);
   EXPECT_TRUE(Examine(request, {}).status().Is(kNoBase));
 
-  GiveSnapshotOf(member);
-  const Report verified = Examined();
+  AddSnapshotOf(member);
+  const Report verified = ExamineOrFail();
   EXPECT_EQ(verified.base.kind, BaseKind::kSnapshot);
   EXPECT_EQ(verified.unreadable_entries, 1U);
 
   request.snapshots = {database};
-  EXPECT_FALSE(Examined().suspicion.empty());
+  EXPECT_FALSE(ExamineOrFail().suspicion.empty());
   request.snapshots.clear();
   request.accepts_short_wal = true;
-  EXPECT_FALSE(Examined().suspicion.empty());
+  EXPECT_FALSE(ExamineOrFail().suspicion.empty());
 }
 
 TEST_F(SalvageTest, AnUndamagedMemberNeedsNoWalEntries) {
   member.Save(database);
   member.PurgeWal();
   request.trusts_database = true;
-  EXPECT_TRUE(Examined().is_complete());
+  EXPECT_TRUE(ExamineOrFail().is_complete());
 }
 
 TEST_F(SalvageTest, AStalePageInAValueBeyondTheWalIsSuspect) {
@@ -219,14 +219,14 @@ TEST_F(SalvageTest, ANewerSnapshotShowsThatTheWalLostItsEnd) {
   member.Save(database);
   SimulatedMember later = member;
   later.Work(5);
-  GiveSnapshotOf(later);
-  EXPECT_EQ(Examined().unreadable_entries, 5U);
+  AddSnapshotOf(later);
+  EXPECT_EQ(ExamineOrFail().unreadable_entries, 5U);
   StoreWal(member.wal.bytes() + "torn");
   EXPECT_EQ(Examine(request, {})->base.kind, BaseKind::kSnapshot);
 }
 
-TEST_F(SalvageTest, AnOldBackupExposesADamagedValue) {
-  GiveSnapshotOf(member);
+TEST_F(SalvageTest, AnOldBackupRevealsADamagedValue) {
+  AddSnapshotOf(member);
   member.Work(5);
   member.PurgeWal();
   member.Work(5);
@@ -240,7 +240,7 @@ TEST_F(SalvageTest, MissingFreePagesDoNoHarm) {
   member.Save(database);
   RaiseMetaField(0, kPageCountField, 5);
   RaiseMetaField(1, kPageCountField, 5);
-  EXPECT_TRUE(Examined().is_complete());
+  EXPECT_TRUE(ExamineOrFail().is_complete());
   std::filesystem::resize_file(database, std::filesystem::file_size(database) - 4096);
   EXPECT_EQ(FlawOf(BaseKind::kDatabase), Flaw::kDamaged);
 }
@@ -255,7 +255,7 @@ TEST_F(SalvageTest, ADamagedFileIsOnlyUsedAsFarAsTheWalConfirmsIt) {
   RaiseMetaField(0, kRootField, 1000);
   EXPECT_TRUE(Examine(request, {}).status().Is(kNoBase));
   member = later;
-  EXPECT_TRUE(Examined().is_complete());
+  EXPECT_TRUE(ExamineOrFail().is_complete());
 }
 
 TEST_F(SalvageTest, AStaleRootPageCannotHideBehindACompaction) {
@@ -280,7 +280,7 @@ TEST_F(SalvageTest, ADatabaseWithFewerRevisionsThanAnEarlierSnapshotIsSuspect) {
   request.accepts_short_wal = true;
   SimulatedMember stale = member;
   member.Put("/late", "value");
-  GiveSnapshotOf(member);
+  AddSnapshotOf(member);
   stale.index = member.index + 5;
   stale.Save(database);
   EXPECT_EQ(FlawOf(BaseKind::kDatabase), Flaw::kSuspect);
@@ -295,7 +295,7 @@ TEST_F(SalvageTest, AMissingLeaseIsSuspect) {
 TEST_F(SalvageTest, TheWalAloneSufficesOnlyIfTheClusterBeganEmpty) {
   member = SimulatedMember(1);
   member.Work(10);
-  EXPECT_EQ(Examined().base.kind, BaseKind::kEmpty);
+  EXPECT_EQ(ExamineOrFail().base.kind, BaseKind::kEmpty);
 
   SimulatedMember restored(1);
   restored.Log({});
@@ -340,13 +340,13 @@ TEST_F(SalvageTest, EntriesThatANewLeaderReplacedAreNotReplayed) {
   member.Save(database);
   const MessageWriter put = MessageWriter().Bytes(4, MessageWriter().Bytes(1, "/a").bytes());
   for (int i = 0; i < 3; ++i) member.Log(put, /*commits=*/false);
-  EXPECT_EQ(Examined().unconfirmed_writes, 3U);
+  EXPECT_EQ(ExamineOrFail().unconfirmed_writes, 3U);
 
   member.index -= 3;
   ++member.term;
   const std::size_t election_offset = member.wal.bytes().size();
   member.Log({});
-  EXPECT_EQ(Examined().replayed_writes, 0U);
+  EXPECT_EQ(ExamineOrFail().replayed_writes, 0U);
 
   member.Work(1);
   StoreWal(std::string(member.wal.bytes()).replace(election_offset, 8, 8, '\0'));
