@@ -57,8 +57,7 @@ Html IncidentsPart(const Cluster& cluster, WallTime now) {
   for (auto each = cluster.incidents.rbegin(); each != cluster.incidents.rend(); ++each) {
     if (!each->ended) {
       open += IncidentTimeline(cluster, *each, now);
-    } else if (count < kEndedShown) {
-      ++count;
+    } else if (++count <= kEndedShown) {
       ended += IncidentTimeline(cluster, *each, now);
     }
   }

@@ -3,6 +3,7 @@
 
 #include "tests/unit/page/pages.h"
 #include "tests/unit/support/golden_text.h"
+#include "tests/unit/support/incident.h"
 
 namespace warden::page {
 namespace {
@@ -157,6 +158,18 @@ TEST(PageDatabase, ShowsTheGrowthOfTheFullestMemberSinceTheOldestRecentBackup) {
   page = SoundPage(ModelOf({cluster}), Visitor());
   EXPECT_TRUE(Has(page, "unknown quota"));
   EXPECT_FALSE(Has(page, "<meter"));
+}
+
+TEST(IncidentLog, CountsResolvedIncidentsThatItDoesNotShow) {
+  warden::testing::Incident incident;
+  incident.Pass(Seconds(30));
+  incident.sync_seconds[1] = 0.7;
+  incident.Pass(Seconds(120));
+  incident.sync_seconds[1] = 0.002;
+  incident.Pass(Seconds(600));
+  Cluster cluster = HealthyCluster();
+  cluster.incidents.assign(12, incident.history.incidents.incidents().front());
+  EXPECT_TRUE(Has(SoundPage(ModelOf({cluster}), Visitor()), "0 ongoing, 12 resolved"));
 }
 
 }  // namespace
