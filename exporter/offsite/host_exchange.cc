@@ -66,7 +66,6 @@ Status UpdateOtherHost(Round& round, const std::string& id, std::int64_t sequenc
   }
   if (host->is_readable && sequence <= host->sequence) return {};
   host->sequence = sequence;
-  host->is_inherited = false;
   Result<HostRecord> record = DownloadHostRecord(round, host->FileName());
   const bool was_readable = std::exchange(host->is_readable, record.ok());
   if (record.ok()) {

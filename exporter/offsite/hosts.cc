@@ -63,7 +63,8 @@ void KnownHost::ListFields(RecordFields& fields) {
   fields("sequence", sequence);
   fields("record", record);
   fields("readable", is_readable);
-  fields("inherited", is_inherited);
+  bool unused = false;  // earlier versions require the field
+  fields("inherited", unused, Presence::kAdded);
 }
 
 Result<HostTable> HostTable::Load(Files& files, const Files::Path& catalogue,

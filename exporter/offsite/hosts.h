@@ -19,7 +19,9 @@
 
 namespace warden::offsite {
 
-// After this much silence, the others may prune a host's copies, except those it still relies on.
+// After this much silence, a host has missed a renewal, and the others report its lost copies.
+inline constexpr std::chrono::hours kHostStoppedAfter{12};
+// After this much, they may prune its copies, except those it still relies on.
 inline constexpr std::chrono::days kHostRetiredAfter{7};
 // After this much, its record is removed, which releases those copies and its archive too.
 inline constexpr std::chrono::days kHostForgottenAfter{30};
@@ -50,8 +52,7 @@ struct KnownHost {
   std::string id = {};
   std::int64_t sequence = 0;
   HostRecord record = {};
-  bool is_readable = true;    // otherwise `record` is an earlier one, or empty
-  bool is_inherited = false;  // this host has taken over its copies
+  bool is_readable = true;  // otherwise `record` is an earlier one, or empty
 
   std::string FileName() const;
   // Sets only the ID and the sequence number.
@@ -79,6 +80,7 @@ struct HostTable {
 
   // The longest silence that any host has observed.
   Seconds SilenceOf(const KnownHost& host) const;
+  bool IsStopped(const KnownHost& host) const { return SilenceOf(host) >= kHostStoppedAfter; }
   bool IsRetired(const KnownHost& host) const { return SilenceOf(host) >= kHostRetiredAfter; }
   // The first other host that has `id` in this list, or nullptr.
   const KnownHost* FindOther(std::set<std::string> HostRecord::*list, const std::string& id) const;

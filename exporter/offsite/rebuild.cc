@@ -10,6 +10,7 @@
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/destination.h"
+#include "exporter/offsite/hosts.h"
 #include "exporter/offsite/mounted.h"
 #include "exporter/offsite/rclone_errors.h"
 #include "exporter/offsite/store.h"
@@ -118,6 +119,22 @@ Status UpdateLedger(const CopySource& source, const config::DestinationConfig& d
   for (const backup::Brief& copy : copies->backups) ledger.Learn(there.records(), copy);
   std::erase_if(ledger.lost, [&](const auto& each) { return copies->Find(each.first) == nullptr; });
   return store.SaveLedger(ledger);
+}
+
+// A stopped host never corrects its record, so the accepted losses would be reported again.
+Status AcceptLossesOfStoppedHosts(Files& files, const Files::Path& directory,
+                                  const std::string& destination,
+                                  const std::set<std::string>& found) {
+  WARDEN_ASSIGN_OR_RETURN(HostTable hosts, HostTable::Load(files, directory, destination));
+  const std::set<std::string> pruned = hosts.ListPruned();
+  const auto is_lost = [&](const std::string& id) {
+    return !found.contains(id) && !pruned.contains(id);
+  };
+  std::size_t accepted = 0;
+  for (KnownHost& host : hosts.others) {
+    if (hosts.IsStopped(host)) accepted += std::erase_if(host.record.uploaded, is_lost);
+  }
+  return accepted == 0 ? Status() : hosts.Save(files, directory, destination);
 }
 
 // Returns the ids of the copies, the newest first.
@@ -347,6 +364,8 @@ Result<Rebuilt> RebuildStore(const CopySource& source, const config::Destination
     rebuilt.forgotten.push_back(record.id);
   }
   if (options.hands_to_retention) {
+    WARDEN_RETURN_IF_ERROR(
+        AcceptLossesOfStoppedHosts(context.env.files, source.directory, destination.name, found));
     WARDEN_ASSIGN_OR_RETURN(Claims claims, store.ReadClaims());
     std::erase_if(claims.expected, [&](const std::string& id) { return !found.contains(id); });
     std::erase_if(found, [&](const std::string& id) { return claims.Has(id); });

@@ -45,6 +45,10 @@ class Sharing {
   bool has_unrecorded_replica() const { return has_unrecorded_replica_; }
   const backup::Brief* newest_own() const { return own_.empty() ? nullptr : own_.back(); }
 
+  // The copies that stopped hosts have left, and that no host has pruned. Whatever the scope, this
+  // host reports their loss, because their own hosts no longer can.
+  std::set<std::string> ListCopiesOfStoppedHosts() const;
+
   // With `scope: cluster`: what this host may take over from hosts that are gone.
   bool MayInherit(const KnownHost& host) const;
   Names ListAbandonedCopies() const;

@@ -217,12 +217,36 @@ TEST_F(SharingTest, ARetiredHostsCopiesExpireInTwoStages) {
 }
 
 TEST_F(SharingTest, ReportsWhatVanishedWhileItsHostWasSilent) {
-  const std::string id = Upload("a");
+  for (const bool is_cluster_wide : {false, true}) {
+    SCOPED_TRACE(is_cluster_wide);
+    Erase("");
+    for (const char* host : {"a", "b"}) std::filesystem::remove_all(dir_ / host);
+    destination_.retention->is_cluster_wide = is_cluster_wide;
+    Upload("a");  // it prunes this one itself
+    const Ids ids = {Upload("a"), Upload("a")};
+    Upload("b");
+    Erase(ids[0]);
+    EXPECT_EQ(LostOn("b"), Ids()) << "a running host may upload it again";
+    PassDays(1, {"b"});
+    EXPECT_EQ(LostOn("b"), Ids{ids[0]});
+
+    Erase(ids[1] + ".db");
+    PassDays(1, {"b"});
+    EXPECT_EQ(LostOn("b"), ids);
+    ASSERT_TRUE(Rebuild().ok());
+    PassDays(7, {"b"});
+    EXPECT_EQ(LostOn("b"), Ids());
+  }
+}
+
+TEST_F(SharingTest, AHostThatReturnsWithTheBackupEndsTheLoss) {
+  const std::string id = Take("a").id;
+  Sync("a");
   Upload("b");
   Erase(id);
-  PassDays(8, {"b"});
-  EXPECT_EQ(LostOn("b"), Ids{id});
-  ASSERT_TRUE(Rebuild().ok());
+  PassDays(1, {"b"});
+  ASSERT_EQ(LostOn("b"), Ids{id});
+  Sync("a");
   EXPECT_EQ(LostOn("b"), Ids());
 }
 
