@@ -285,6 +285,25 @@ TEST_F(SharingTest, ADeletionWaitsUntilItCanBeRecorded) {
   EXPECT_FALSE(Has(own[0]));
 }
 
+TEST_F(SharingTest, ASingleHostDoesNotMissWhatItPrunedOnAFullDisk) {
+  source_.has_lock = false;
+  for (const bool is_cluster_wide : {false, true}) {
+    SCOPED_TRACE(is_cluster_wide);
+    KeepLast(2);
+    destination_.retention->is_cluster_wide = is_cluster_wide;
+    const Ids ids = {Upload("a"), Upload("a")};
+    destination_.retention->rules.front().keep_last = 1;
+    files_.FailWhere([](testing::FileOperation operation, const Files::Path& /*path*/) {
+      return operation == testing::FileOperation::kAppend;
+    });
+    for (int round = 0; round < 2; ++round) Copy().IgnoreError("nothing can be saved");
+    EXPECT_FALSE(Has(ids[0]));
+    files_.FailNever();
+    EXPECT_EQ(LostOn("a"), Ids());
+    EXPECT_EQ(Known(), Ids{ids[1]});
+  }
+}
+
 TEST_F(SharingTest, BackupsOfAWipedClusterDisplaceNothing) {
   const Ids before = {Upload("a"), Upload("a")};
   revision_ = 1;
