@@ -11,6 +11,7 @@
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
 #include "exporter/offsite/backup_collection.h"
+#include "exporter/offsite/copy_deletion.h"
 #include "exporter/offsite/copy_retention.h"
 #include "exporter/offsite/files_collection.h"
 #include "exporter/offsite/host_exchange.h"
@@ -223,13 +224,7 @@ Status DestinationCopier::CopyPending(const Deadline& deadline, ScrubPace pace) 
 
 Result<std::unique_ptr<FileLock>> DestinationCopier::AwaitLock(const Deadline& deadline) {
   const SteadyTime end = std::min(deadline.at, SystemClock().Steady() + kLockPatience);
-  while (true) {
-    Result<std::unique_ptr<FileLock>> lock = store_.Lock();
-    if (lock.status().code() != Code::kFailedPrecondition || SystemClock().Steady() >= end ||
-        deadline.stop.stop_requested())
-      return lock;
-    Pause(Milliseconds(200), deadline.stop);
-  }
+  return WaitForDestination(store_, {.at = end, .stop = deadline.stop});
 }
 
 Result<Round> DestinationCopier::BeginRound(const Deadline& deadline) const {

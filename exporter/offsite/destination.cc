@@ -19,11 +19,6 @@
 namespace warden::offsite {
 namespace {
 
-config::DestinationConfig Below(config::DestinationConfig destination, std::string_view folder) {
-  if (!folder.empty()) destination.remote = AsDirectory(destination.remote).append(folder);
-  return destination;
-}
-
 Rclone FolderOf(const config::DestinationConfig& destination, std::string_view folder) {
   return MakeRclone(Below(destination, folder));
 }

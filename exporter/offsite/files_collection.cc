@@ -113,8 +113,7 @@ class FilesCollection final : public Collection {
         unreadable.insert(version.id);
         continue;
       }
-      config::DestinationConfig below = round_.config();
-      below.remote = AsDirectory(below.remote).append(backup::kFilesName);
+      const config::DestinationConfig below = Below(round_.config(), backup::kFilesName);
       WARDEN_RETURN_IF_ERROR(WriteAtomically(round_.files(), scratch_ / name, *bytes));
       WARDEN_RETURN_IF_ERROR(
           SendParcel(below, round_.files(), {scratch_, {name}}, round_.Limit(bytes->size())));

@@ -22,9 +22,7 @@ constexpr std::ptrdiff_t kPrunedIdsMax = 1'000;
 constexpr int kHostListingsMax = 3;
 
 config::DestinationConfig HostsFolder(const Round& round) {
-  config::DestinationConfig folder = round.config();
-  folder.remote = AsDirectory(folder.remote).append(kMetaName).append("/hosts");
-  return folder;
+  return Below(Below(round.config(), kMetaName), "hosts");
 }
 
 Status SaveHostTable(const Round& round) {

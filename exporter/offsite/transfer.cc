@@ -34,6 +34,11 @@ Status ReadParcelBack(const Rclone& rclone, Files& files, const Parcel& parcel,
 
 }  // namespace
 
+config::DestinationConfig Below(config::DestinationConfig destination, std::string_view folder) {
+  if (!folder.empty()) destination.remote = AsDirectory(destination.remote).append(folder);
+  return destination;
+}
+
 Status SendParcel(const config::DestinationConfig& destination, Files& files, const Parcel& parcel,
                   const Deadline& deadline) {
   const Rclone rclone = MakeRclone(destination);

@@ -3,12 +3,16 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "exporter/config/backup_config.h"
 #include "exporter/offsite/pack.h"
 
 namespace warden::offsite {
+
+// A folder of the destination, with the same settings. An empty name means the destination itself.
+config::DestinationConfig Below(config::DestinationConfig destination, std::string_view folder);
 
 // Small files that are uploaded with a single rclone call, in any order.
 struct Parcel {
