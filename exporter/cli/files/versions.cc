@@ -67,11 +67,21 @@ Status WithFileRepository(Console& console, const FileVersionFlags& flags,
   return use(repository);
 }
 
+// Earlier releases did not record the manifests, so their versions can lack some unnoticed.
+bool IsCompletenessKnown(const offsite::FileVersion& version) {
+  return version.manifests.has_value() || !version.IsComplete();
+}
+
+std::string DescribeCompleteness(const offsite::FileVersion& version) {
+  if (!IsCompletenessKnown(version)) return "unknown";
+  return version.IsComplete() ? "yes" : "no";
+}
+
 Json FileVersionToJson(const offsite::FileVersion& version) {
   Json json = WriteRecord(version);
   json.erase("stamps");
   json["omitted"] = version.ListProblems();
-  json["complete"] = version.IsComplete();
+  json["complete"] = IsCompletenessKnown(version) ? Json(version.IsComplete()) : Json();
   return json;
 }
 
@@ -87,7 +97,7 @@ Status ListFileVersions(Console& console, const FileVersionFlags& flags) {
       for (const offsite::FileVersion& version : repository.stored().OfHost(host)) {
         rows.push_back({ShortVersionId(version), host, FormatTime(version.since),
                         std::to_string(version.file_count), FormatBytes(version.size_bytes),
-                        version.IsComplete() ? "yes" : "no"});
+                        DescribeCompleteness(version)});
         json.push_back(FileVersionToJson(version));
       }
     }

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "exporter/base/text.h"
+#include "exporter/offsite/file_versions.h"
 #include "tests/unit/cli/commands.h"
 #include "tests/unit/support/has_parts.h"
 #include "tests/unit/support/transcript.h"
@@ -56,6 +57,19 @@ TEST_F(CopyCommandTest, AFailedDrillHasAHintWithTheTarget) {
   EXPECT_EQ(failed.exit_code, kFailed);
   const std::string hint = "\nhint: `etcd-warden backup rebuild --destination far --config.file ";
   EXPECT_NE(failed.err.find(hint), std::string::npos) << failed.err;
+}
+
+TEST_F(CopyCommandTest, FilesFromAnEarlierReleaseAreNotListedAsComplete) {
+  offsite::FileVersion version{.id = Store(1).id, .host = "cp", .has_api_server = true};
+  std::filesystem::create_directory(source_.directory / "files");
+  const auto list = [&] {
+    dir_.Write("backups/files/" + version.RecordName(), version.FormatSigned({}));
+    const Output listed = Run({"files", "list"});
+    return listed.out + listed.err;
+  };
+  EXPECT_TRUE(testing::HasParts(list(), {"unknown"}));
+  version.manifests.emplace();
+  EXPECT_TRUE(testing::HasParts(list(), {"yes"}));
 }
 
 TEST_F(CopyCommandTest, SaysWhereIdsAre) {
