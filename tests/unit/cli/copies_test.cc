@@ -72,6 +72,21 @@ TEST_F(CopyCommandTest, FilesFromAnEarlierReleaseAreNotListedAsComplete) {
   EXPECT_TRUE(testing::HasParts(list(), {"yes"}));
 }
 
+// A failed drill would raise an alert.
+TEST_F(CopyCommandTest, ADrillOfEncryptedCopiesWithoutAKeyIsRefusedAndNotRecorded) {
+  Send(1);
+  const std::string recipient = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
+  config_ = dir_.Write(
+      "warden.yaml",
+      "clusters: [{name: prod, endpoints: ['http://127.0.0.1:1'], backup: {directory: backups, "
+      "destinations: [{name: far, remote: " +
+          destination_.remote + ", age_recipients: [" + recipient + "]}]}}]\n");
+  const Output refused = Run({"drill", "--destination", "far"});
+  EXPECT_EQ(refused.exit_code, kUsage);
+  EXPECT_TRUE(testing::HasParts(refused.err, {"are encrypted", "--key-file"}));
+  EXPECT_EQ(Trim(Run({"drill", "--history", "-w", "json"}).out), "[]");
+}
+
 TEST_F(CopyCommandTest, SaysWhereIdsAre) {
   const Output refused = Run({"backup", "fetch", "newest"});
   EXPECT_EQ(refused.exit_code, kUsage);
