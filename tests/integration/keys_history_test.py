@@ -97,6 +97,26 @@ class History(ArchiveTest):
                 self.check_damage()
                 shutil.rmtree(self.directory / "backups")
 
+    def test_a_replacement_host_shows_the_history_of_its_predecessor(self) -> None:
+        far = self.directory / "far"
+        far.mkdir()
+        destinations = [{"name": "far", "remote": str(far)}]
+        self.follow(destinations=destinations)
+        earlier = self.write("put", "/key", "1")
+        moment = time.time()
+        copied = "archive_copy_covered_timestamp_seconds"
+        wait_until(lambda: (self.warden.page().value(copied) or 0) > moment, 90, "it is copied")
+        self.warden.stop()
+        shutil.rmtree(self.directory / "backups")
+
+        self.follow(destinations=destinations)
+        later = self.write("put", "/key", "2")
+        self.wait_until_covered(self.warden, time.time())
+        self.command.output("backup", "copy", f"--config.file={self.config}")
+        self.assertEqual(
+            [earlier, later], [row["revision"] for row in self.rows("history", "/key")]
+        )
+
     def check_secret(self, since: str) -> None:
         for command in (("show",), ("diff", since), ("diff", since, "-w=json")):
             self.assertNotIn("PRIVATE", self.keys(*command, SECRET))
