@@ -4,6 +4,29 @@
 // which are bases or offloaded, so pruning needs no lock. With `scope: cluster`, it also counts the
 // other hosts' copies toward the rules. A copy is only ever displaced by a newer one, so hosts that
 // prune concurrently, or from an outdated listing, cannot each rely on what the other deletes.
+//
+// The states of one copy, as a host sees it. The lists are in Claims, Ledger and HostRecord.
+//
+//   state     meaning                                     next state, and when
+//   pending   a local backup has no copy yet              uploaded: claimed first, then sent
+//   uploaded  this host sent it, and manages it           doomed: no rule keeps it, or the operator
+//                                                         deletes it; faulty: a check fails
+//   foreign   another host sent it; never pruned here     adopted: `backup rebuild`, or this host
+//                                                         succeeds that one; pruned: by its host
+//   adopted   managed here unless its host is active      as for uploaded
+//   doomed    its deletion is announced in `pruned`       pruned: the manifest is deleted first
+//   pruned    gone on purpose, so no host misses it       pending: a rule or a pin wants it again
+//   faulty    missing or damaged                          pending: the local backup can be sent;
+//                                                         lost: otherwise, unless it is missing and
+//                                                         not expected, and is just forgotten
+//   lost      raises an alert, and displaces no copy      back: it is intact again; forgotten:
+//                                                         `backup rebuild`, or a host prunes it
+//
+// A stored copy can also be any of these:
+//
+//   expected     its absence is a loss. This includes the foreign copies of a stopped host.
+//   held         a host needs it, as a base or as its only copy, so no host's rules delete it.
+//   offloadable  it can become held without notice, so other hosts do not prune it after adoption.
 #pragma once
 
 #include <map>
