@@ -284,10 +284,37 @@ double ScoreSection(const IndexedSection& section, const std::string& query,
                                   ScorePhrase(query, section.heading, weights),
                                   ScorePhrase(query, section.body, weights) / 10});
   // The answer to a common question is a likely target, whatever kind of page it is on.
+  if (section.question == query) return (score + phrase) * 3;
   if (!section.question.empty()) return (score + phrase) * 1.1;
   // Sharing single words with an error message means little.
   if (section.page->topic == kErrorsTopic && phrase == 0) score *= 0.8;
   return (score + phrase) * WeighPage(*section.page, weights);
+}
+
+// A question without a subject, such as "what is this?", asks about etcd-warden itself.
+bool AsksAboutProduct(std::string_view text) {
+  const std::string lower = ToLower(text);
+  const bool has_words = lower.find_first_of("abcdefghijklmnopqrstuvwxyz") != std::string::npos &&
+                         Trim(lower).find(' ') != std::string_view::npos;
+  if (!has_words) return false;
+  static const std::string general = ToTerms("warden tool program software work use");
+  const std::string terms = ToTerms(text);
+  const bool has_name = CountMatches(terms, " etcd warden ") > 0;
+  return std::ranges::all_of(Split(terms, ' '), [&](std::string_view word) {
+    const std::string term = fmt::format(" {} ", word);
+    return word.empty() || (has_name && word == "etcd") || IsFiller(term) ||
+           CountMatches(general, term) > 0;
+  });
+}
+
+std::vector<SearchResult> ListIntroductions(const std::vector<IndexedSection>& sections) {
+  std::vector<SearchResult> results;
+  for (const std::string_view link : {"evaluation", "getting-started"}) {
+    const auto found = std::ranges::find_if(
+        sections, [&](const IndexedSection& each) { return each.result.link == link; });
+    if (found != sections.end()) results.push_back(found->result);
+  }
+  return results;
 }
 
 std::vector<SearchResult> RankSections(std::string_view text,
@@ -323,7 +350,8 @@ std::vector<SearchResult> RankSections(std::string_view text,
 
 std::vector<SearchResult> Search(std::string_view query) {
   static const std::vector<IndexedSection> index = IndexPages(Pages());
-  return RankSections(query, index);
+  return AsksAboutProduct(query.substr(0, kQueryBytesMax)) ? ListIntroductions(index)
+                                                           : RankSections(query, index);
 }
 
 }  // namespace warden::manual

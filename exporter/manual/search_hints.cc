@@ -6,6 +6,16 @@ namespace warden::manual {
 namespace {
 
 constexpr auto kSearchHints = std::to_array<SearchHint>({
+    {"How do I get started?", "getting-started"},
+    {"Is it safe?", "evaluation#what-does-it-write-to-etcd"},
+    {"How do I uninstall it?", "installation#uninstall"},
+    {"How do backups work?", "backups"},
+    {"When is the next backup?", "backups#schedules-and-verification"},
+    {"Why did my backup fail?", "EtcdBackupFailing"},
+    {"How do I restore?", "restore"},
+    {"How do I see the logs?", "runbooks#where-things-are"},
+    {"How big is the database?", "defragmentation#database-size-quota-and-fragmentation"},
+    {"What changed?", "key-history"},
     {"Where do I download it, and what is the license?", "evaluation#where-do-i-get-it"},
     {"Is it mature and ready for production?", "evaluation#what-has-never-been-tested"},
     {"Is it read-only, or can it modify my cluster automatically?",
