@@ -1,8 +1,10 @@
 #include "exporter/history/before.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
+#include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/history/events.h"
 #include "exporter/recovery_point/search.h"
@@ -50,10 +52,12 @@ Result<StateBefore> FindEvent(ChangeLog& log, recovery_point::Request request,
                           search.incident.empty() ? ChooseIncident(log, selector, encryption)
                                                   : FindIncident(log, search.incident, encryption));
   remarks = deleted.remarks;
-  if (deleted.keys.size() < deleted.incident.keys && search.incident.empty()) {
-    remarks.emplace_back(
-        "the keys that you did not name were deleted at about the same time, and "
-        "are left alone");
+  const auto selected = static_cast<std::size_t>(std::ranges::count_if(
+      deleted.keys, [&](const std::string& key) { return selector.Matches(key); }));
+  // The first remark describes the whole incident, which is misleading for a part of it.
+  if (!selector.empty() && selected < deleted.keys.size()) {
+    remarks.front() =
+        "the selection matches " + Count(selected, "key") + " of incident " + deleted.incident.id;
   }
   request.target = {.revision = deleted.incident.first_revision - 1};
   return StateBefore{std::move(request), std::move(deleted)};

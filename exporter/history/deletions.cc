@@ -11,6 +11,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/history/events.h"
 #include "exporter/kubernetes/object.h"
 
 namespace warden::history {
@@ -104,6 +105,8 @@ Result<DeletedKeys> ReadLastValues(ChangeLog& log, const DeletionIncident& incid
     const bool uses_last =
         repeated.contains(record.key) && !kubernetes::ParseObjectKey(record.key, record.value);
     const Deletion& deletion = uses_last ? *repeated.at(record.key) : *first.at(record.key);
+    if (!found.began && record.revision.main == first.at(record.key)->revision)
+      found.began = change.time;
     const bool counts = !deletion.is_encrypted || record.version <= 1;
     if (!record.is_tombstone && record.revision.main < deletion.revision && counts) {
       found.later_values.insert_or_assign(deletion.key, mvcc::OwnedRecord(record));
@@ -113,6 +116,19 @@ Result<DeletedKeys> ReadLastValues(ChangeLog& log, const DeletionIncident& incid
   WARDEN_RETURN_IF_ERROR(
       VisitChanges(log, {incident.first_revision, incident.last_revision}, is_deleted, take));
   return found;
+}
+
+// An incident can include unrelated deletions, so its start and size are given only if all of it is
+// selected.
+std::string DescribeChosen(const DeletedKeys& chosen, bool has_times) {
+  const std::size_t count = chosen.keys.size();
+  if (count >= chosen.incident.keys)
+    return "the last deletion is incident " + DescribeIncident(chosen.incident, has_times);
+  std::string text = count == 1 ? mvcc::PrintableKey(*chosen.keys.begin()) + " was deleted"
+                                : Count(count, "selected key") + " were deleted";
+  if (chosen.began)
+    text += (count == 1 ? " at " : " starting at ") + Absolute(RoundUpChangeTime(*chosen.began));
+  return text + " in incident " + chosen.incident.id + ", whose other keys are not selected";
 }
 
 // The incidents with selected keys, and which of these keys have not been written again.
@@ -256,16 +272,15 @@ Result<DeletedKeys> ChooseIncident(ChangeLog& log, const kubernetes::Selector& s
     return Status(Code::kNotFound,
                   "no deletion of these keys is known; events, keys with leases and finished pods "
                   "do not count",
-                  "use `keys history` to see their changes, and --at-time or a backup ID for an "
-                  "earlier state");
+                  "for a key that was overwritten, use --before-change. For any earlier state, use "
+                  "--at-time or --from; `keys history` lists the changes");
   }
   const DeletionIncident newest = *std::ranges::max_element(
       found.incidents.all, {},
       [&](const DeletionIncident& each) { return found.members.Of(each).front().revision; });
   WARDEN_ASSIGN_OR_RETURN(std::vector<std::string> remarks, CheckRivals(found, newest));
   WARDEN_ASSIGN_OR_RETURN(DeletedKeys keys, ReadLastValues(log, newest, found.members.Of(newest)));
-  remarks.insert(remarks.begin(), "the last deletion is incident " +
-                                      DescribeIncident(newest, found.incidents.has_times));
+  remarks.insert(remarks.begin(), DescribeChosen(keys, found.incidents.has_times));
   if (has_left_routine_out) {
     remarks.emplace_back(
         "routine deletions of selected keys are skipped; `keys history --deleted` with the same "

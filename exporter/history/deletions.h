@@ -21,6 +21,7 @@ struct DeletedKeys {
   std::set<std::string, std::less<>> keys = {};
   mvcc::RecordsByKey later_values = {};   // written after the incident began
   std::vector<std::string> remarks = {};  // which incident it is, and what else was deleted
+  std::optional<WallTime> began = {};     // the first deletion of `keys`; nullopt: unknown
 };
 
 // Finds the incident with the deletion that the id names. kInvalidArgument: the text is not an id.

@@ -79,6 +79,20 @@ TEST_F(DeletionsTest, AReplacedPodDoesNotHideTheAccident) {
   EXPECT_EQ(ChooseIncident(log_, {.names = {kPod}}, keys_)->keys, Keys{kPod});
 }
 
+TEST_F(DeletionsTest, APartOfAnIncidentIsDescribedWithItsOwnKeysAndTime) {
+  for (const char* key : {"/app/a", "/app/b", "/app/c"}) log_.Put(key, "value");
+  log_.Delete("/app/a");
+  log_.Delete("/app/b");
+  log_.Wait(Seconds(1));
+  log_.Delete("/app/c");
+  const Result<DeletedKeys> found = ChooseIncident(log_, {.names = {"/app/c"}}, keys_);
+  ASSERT_TRUE(found.ok()) << found.status().message();
+  ASSERT_EQ(found->incident.keys, 3U);
+  EXPECT_GE(found->began.value_or(WallTime()) - found->incident.began, Seconds(1));
+  EXPECT_TRUE(found->remarks.at(0).starts_with("/app/c ")) << found->remarks[0];
+  EXPECT_EQ(found->remarks[0].find("3 keys"), std::string::npos) << found->remarks[0];
+}
+
 TEST_F(DeletionsTest, TwoIncidentsWithMissingKeysNeedAnId) {
   const std::string first = deletions::MakeIncidentId(log_.Delete(kSecret), kSecret);
   log_.Wait(Seconds(600));
