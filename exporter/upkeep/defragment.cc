@@ -93,8 +93,10 @@ class Work {
 
   Result<Defragmented> DefragmentOne(const MemberSpace& space) {
     const std::string what = "defragment " + etcd::Describe(space.member);
-    context_.env.progress.Step(what + ": " + FormatBytes(space.file_bytes) + ", of which " +
-                               FormatBytes(space.free_bytes) + " are free");
+    // etcd counts the pages that a compaction has freed only after later writes.
+    context_.env.progress.Step(what + ": " + FormatBytes(space.file_bytes) +
+                               ", of which at least " + FormatBytes(space.free_bytes) +
+                               " are free");
     const SteadyTime started = context_.env.clock.Steady();
     const auto error =
         context_.upkeep.Defragment(space.endpoint, context_.env.After(context_.call_timeout));

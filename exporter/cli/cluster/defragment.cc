@@ -1,3 +1,5 @@
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -61,6 +63,15 @@ Result<upkeep::ReclaimOptions> ReadReclaimOptions(const DefragmentFlags& flags) 
   return options;
 }
 
+// etcd counts the pages that a compaction has freed only after later writes, so a quiet cluster can
+// have more to reclaim than it reports.
+std::string ExplainSkippedMembers(int free_percent) {
+  return fmt::format(
+      "Members with less than {} % reclaimable space are skipped. Add --min-free 0 to include "
+      "them, for example right after a compaction, or --compact-after 5m to compact first.\n",
+      free_percent);
+}
+
 // Prints the size of each database and what the command would do with it.
 int PrintPlan(Console& console, const DefragmentFlags& flags, const upkeep::ReclaimPlan& plan) {
   using Kind = upkeep::MemberAction::Kind;
@@ -83,12 +94,20 @@ int PrintPlan(Console& console, const DefragmentFlags& flags, const upkeep::Recl
     console.out << "Would defragment "
                 << std::ranges::count(plan.actions, Kind::kDefragment, &upkeep::MemberAction::kind)
                 << " of " << Count(plan.actions.size(), "member") << ".\n";
-    if (flags.free_percent == 0) {
-      console.out << "Unlike `defrag`, `defragment` skips the members that would gain little.\n";
+    const auto gains_little = [&](const upkeep::MemberAction& each) {
+      return each.kind == Kind::kNone && each.space.FreePercent() < flags.free_percent;
+    };
+    if (!flags.compact_after.empty()) {
+      console.out << "RECLAIMABLE does not include the space that the compaction will free.\n";
+    } else if (std::ranges::any_of(plan.actions, gains_little)) {
+      console.out << ExplainSkippedMembers(flags.free_percent);
     }
     console.out << "\n";
   }
   Print(console, flags.format.format(), kDefragmentHeader, rows, json);
+  const bool has_checks =
+      !plan.checks.empty() || (console.is_verbose && !plan.passed_checks.empty());
+  if (console.is_screen() && has_checks) console.out << "\n" << std::flush;
   ConsoleProgress progress(console, console.err);
   for (const std::string& line : plan.passed_checks) progress.Detail(line);
   for (const std::string& line : plan.checks) progress.Step(line);
@@ -135,6 +154,8 @@ int Reclaim(Console& console, const DefragmentFlags& flags, const upkeep::Reclai
   const auto result = upkeep::ExecuteReclaim(options, context, *lock);
   if (!result.ok()) return Fail(console, kFailed, result.error());
   done = result->members;
+  if (console.is_screen() && done.empty() && result->status.ok() && flags.free_percent > 0)
+    console.out << ExplainSkippedMembers(flags.free_percent);
   if (is_json) console.out << DumpJson(DefragmentedToJson(result->members), 2) << "\n";
   return result->status.ok() ? kSuccess : Fail(console, kFailed, result->status);
 }
