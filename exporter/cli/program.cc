@@ -42,7 +42,7 @@ constexpr std::array<Command, 72> kCommands = {{
     {kSetUp, "doctor", "Check the installation and explain any problems", DeclareDoctor},
     {kSetUp, "check-config", "Validate or print the configuration", DeclareCheckConfig},
     {kSetUp, "rules", "Generate the Prometheus rules with your overrides", DeclareRules},
-    {kMonitor, "status", "Show cluster and backup health", DeclareStatus},
+    {kMonitor, "status", "Show health, leader, database size and backups", DeclareStatus},
     {kMonitor, "ping", "Check that the local daemon accepts connections", DeclarePing},
     {kBackups, "backup list", "List backups", DeclareBackupList},
     {kBackups, "backup take", "Take a backup now", DeclareBackupTake},
@@ -118,7 +118,7 @@ constexpr std::array<Command, 72> kCommands = {{
     {kEtcdctl, "endpoint hashkv", "Print the keyspace hash of each endpoint",
      DeclareEndpointHashKv},
     {kEtcdctl, "alarm list", "List active alarms", DeclareAlarmList},
-    {kEtcdctl, "defrag", "Defragment the given endpoints (see also `defragment`)", DeclareDefrag},
+    {kEtcdctl, "defrag", "Like `defragment`, even if there is little to reclaim", DeclareDefrag},
     {kOther, "help", "Read or search the manual and runbooks", DeclareHelp},
     {kOther, "completion", "Print a shell completion script", DeclareCompletion},
     {kOther, "version", "Print version information", DeclareVersion},
@@ -142,15 +142,17 @@ struct CommandGroup {
 constexpr std::array<CommandGroup, 9> kGroups = {{
     {"backup", "Take, list and verify backups",
      "To restore a backup, use `etcd-warden recover`.\n"
+     "To see recent jobs and failures, use `etcd-warden status --verbose`.\n"
      "To list the keys in one, use `etcd-warden snapshot keys BACKUP-ID`."},
     {"files", "Back up and restore the control plane's files",
      "To enable these backups, see `etcd-warden help control-plane-files`."},
-    {"keys", "Browse key history and restore deleted keys",
+    {"keys", "Browse key history and sizes, and restore deleted keys",
      "To list the keys in a backup, use `etcd-warden snapshot keys BACKUP-ID`.\n"
      "To roll back the whole cluster, use `etcd-warden recover --at-time TIME`."},
     {"maintenance", "Reboot or upgrade a member without alerts",
      "For rolling reboots and upgrades, see `etcd-warden help planned-maintenance`."},
-    {"member", "Add, remove or replace members",
+    {"member", "List, add, remove or replace members",
+     "To transfer leadership, use `etcd-warden move-leader MEMBER`.\n"
      "If the cluster has lost quorum, use `etcd-warden recover`."},
     {"restore", "Restore a cluster manually, one member at a time",
      "In most cases, use `etcd-warden recover`, which runs these steps on all members.\n"
@@ -163,45 +165,6 @@ constexpr std::array<CommandGroup, 9> kGroups = {{
      "To clear the NOSPACE alarm, use `etcd-warden defragment`."},
 }};
 
-// Commands of etcdctl, etcdutl and kubectl that this program does not have.
-struct OtherCommand {
-  std::string_view name;
-  const char* advice;
-};
-constexpr const char* kUseEtcdctl = "use etcdctl; etcd-warden is not a general-purpose etcd client";
-constexpr const char* kUseEtcdctlForUsers = "use etcdctl to manage users and roles";
-constexpr std::array<OtherCommand, 23> kOtherCommands = {{
-    {"get",
-     "use etcdctl for current values, and `etcd-warden keys show KEY --from BACKUP-ID` for earlier "
-     "ones"},
-    {"put", "use etcdctl; `etcd-warden keys restore` only writes values from backups"},
-    {"del", kUseEtcdctl},
-    {"txn", kUseEtcdctl},
-    {"lease", kUseEtcdctl},
-    {"lock", kUseEtcdctl},
-    {"elect", kUseEtcdctl},
-    {"watch", "use etcdctl to watch live changes, and `etcd-warden keys history` for past changes"},
-    {"auth", kUseEtcdctlForUsers},
-    {"user", kUseEtcdctlForUsers},
-    {"role", kUseEtcdctlForUsers},
-    {"compaction", "use `etcd-warden defragment --compact-after 5m`, which also frees the space"},
-    {"alarm disarm",
-     "use `etcd-warden defragment` for NOSPACE, and `etcd-warden member replace` for CORRUPT; "
-     "both clear the alarm after fixing its cause"},
-    {"check", "use `etcd-warden doctor` to find problems, and etcdctl for load tests"},
-    {"hashkv", "use `etcd-warden endpoint hashkv`, or `etcd-warden snapshot status` for a file"},
-    {"make-mirror", "use etcdctl; `etcd-warden keys restore --into-another-cluster` copies once"},
-    {"downgrade", "use etcdctl, and run `etcd-warden backup take` first"},
-    {"alerts", "`etcd-warden status` shows the current problems; Prometheus raises their alerts"},
-    {"daemon", "`etcd-warden status` shows whether it is running, and `etcd-warden serve` runs it"},
-    {"events",
-     "use `etcd-warden keys history` for changes to the data, and `journalctl -u etcd-warden` for "
-     "backups, alerts and failures"},
-    {"jobs", "the status page lists the jobs, by default at http://localhost:12379/jobs"},
-    {"logs", "the service logs to the journal: `journalctl -u etcd-warden`"},
-    {"migrate", "use etcdutl, and run `etcd-warden backup take` first"},
-}};
-
 // Fits a terminal of 80 by 24 characters.
 constexpr const char* kShortHelp = R"(Monitoring, backup and disaster recovery for etcd.
 
@@ -210,17 +173,18 @@ Usage: etcd-warden COMMAND [OPTIONS]
 Set up
   init         Generate the configuration and systemd unit
   serve        Run the exporter and scheduled backups
-  doctor       Check the installation
+  doctor       Check the installation and certificates
+  check-config Validate or print the configuration
 Operate
-  status       Show cluster and backup health
+  status       Show health, leader, database size and backups
   backup       Take, list and verify backups
   drill        Test a restore without touching the cluster
   maintenance  Reboot or upgrade a member without alerts
   defragment   Reclaim space and clear NOSPACE
-  member       Add, remove or replace members
+  member       List, add, remove or replace members
 Recover
   recover      Repair or restore the cluster (start here)
-  keys         Browse key history and restore deleted keys
+  keys         Browse key history and sizes, and restore deleted keys
 
 Examples and options:  etcd-warden COMMAND --help
 All commands:          etcd-warden help --all
@@ -270,6 +234,17 @@ const CLI::App& FindChosenCommand(const CLI::App& root) {
 
 bool IsGroup(const CLI::App& app) {
   return !app.get_subcommands([](const CLI::App*) { return true; }).empty();
+}
+
+// The word after an unknown command. In `get backup`, the parser has taken it for a command.
+std::string FindSecondWord(const CLI::App& root) {
+  if (!root.get_subcommands().empty()) return root.get_subcommands().front()->get_name();
+  const std::vector<std::string> skipped = root.remaining(false);
+  return skipped.size() > 1 ? skipped[1] : "";
+}
+
+bool NamesOutputFile(const std::string& word) {
+  return !word.starts_with('-') || word == "-o" || word.starts_with("--out") || word == "--file";
 }
 
 std::string SuggestForUnknown(const CLI::App& chosen, const std::vector<std::string>& unknown) {
@@ -332,21 +307,29 @@ Status Program::Complaint(const std::string& words) const {
   const CLI::App* chosen = is_unknown_command ? &root_ : &FindChosenCommand(root_);
   const bool is_group = IsGroup(*chosen);
   if (is_group && !unknown.empty()) {
-    const std::string typed = (chosen == &root_ ? "" : chosen->get_name() + " ") + unknown.front();
-    const auto* const other = std::ranges::find(kOtherCommands, typed, &OtherCommand::name);
-    if (other != kOtherCommands.end()) {
-      return {Code::kInvalidArgument, "unknown command: " + typed, other->advice};
+    if (const std::string second = is_unknown_command ? FindSecondWord(root_) : "";
+        !second.empty()) {
+      if (std::string hint = SuggestForWords(root_, skipped.front(), second); !hint.empty())
+        return {Code::kInvalidArgument, "unknown command: " + skipped.front(), std::move(hint)};
     }
+    const std::string typed = (chosen == &root_ ? "" : chosen->get_name() + " ") + unknown.front();
+    if (std::string advice = AdviseOnTask(typed); !advice.empty())
+      return {Code::kInvalidArgument, "unknown command: " + typed, std::move(advice)};
   }
   std::string complaint = words;
   if (!unknown.empty() && (is_group || words.find(unknown.front()) != std::string::npos)) {
     complaint = DescribeUnknown(unknown, is_group);
+    if (chosen->get_name() == "fetch" && NamesOutputFile(unknown.front())) {
+      return {Code::kInvalidArgument, complaint,
+              "a backup is downloaded into the backup directory; `etcd-warden backup show "
+              "BACKUP-ID` prints the path of its file"};
+    }
     if (std::string hint = SuggestForUnknown(*chosen, unknown); !hint.empty())
       return {Code::kInvalidArgument, complaint, std::move(hint)};
   }
   if (is_group && chosen->get_name() == "restore") {
     return {Code::kInvalidArgument, complaint,
-            "use `etcd-warden keys restore KEY --before-deletion` for deleted keys, and "
+            "use `etcd-warden keys restore KEY` for deleted keys, and "
             "`etcd-warden recover` for the whole cluster"};
   }
   // CLI11 carries only text. Its own errors have one line; FormatError adds a second for a remedy.

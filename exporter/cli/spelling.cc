@@ -115,8 +115,11 @@ const CLI::App& TakeCommand(const CLI::App& root, std::vector<std::string>& word
     }
     const std::vector<const CLI::App*> below = CommandsBelow(*app);
     const auto found = std::ranges::find(below, ResolveVerb(*word), &CLI::App::get_name);
-    if (found == below.end()) break;
-    app = *found;
+    // `members` and `backups` are groups only if a verb follows.
+    const bool has_verb = app == &root && word + 1 != words.end() && !word[1].starts_with('-');
+    const CLI::App* group = has_verb ? FindCommandGroup(root, *word) : nullptr;
+    if (group == nullptr && found == below.end()) break;
+    app = group != nullptr ? group : *found;
     command.push_back(app->get_name());
     word = words.erase(word);
   }
@@ -159,6 +162,15 @@ Result<std::size_t> AddTime(const std::string& name, std::span<const std::string
 }
 
 }  // namespace
+
+const CLI::App* FindCommandGroup(const CLI::App& root, const std::string& word) {
+  for (const CLI::App* each : CommandsBelow(root)) {
+    const std::string& name = each->get_name();
+    const bool matches = word == name || word == name + "s" || word + "s" == name;
+    if (matches && !CommandsBelow(*each).empty()) return each;
+  }
+  return nullptr;
+}
 
 Result<CommandLine> Normalize(const CLI::App& root, std::vector<std::string> words, WallTime now,
                               const Result<config::TimeZone>& zone) {

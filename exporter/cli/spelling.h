@@ -21,4 +21,7 @@ struct CommandLine {
 Result<CommandLine> Normalize(const CLI::App& root, std::vector<std::string> words, WallTime now,
                               const Result<config::TimeZone>& zone);
 
+// The group with this name in the singular or the plural, such as `backup` for "backups"; or null.
+const CLI::App* FindCommandGroup(const CLI::App& root, const std::string& word);
+
 }  // namespace warden::cli

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "exporter/base/text.h"
+#include "exporter/cli/spelling.h"
 #include "exporter/config/problems.h"
 
 namespace warden::cli {
@@ -18,33 +19,104 @@ struct Synonym {
   std::string_view meant;
 };
 
+// Commands of etcdctl, etcdutl and kubectl that this program does not have, and tasks that
+// need a word of explanation.
+struct OtherCommand {
+  std::string_view name;  // alternatives are separated by "|"
+  const char* advice;
+};
+constexpr const char* kUseEtcdctl = "use etcdctl; etcd-warden is not a general-purpose etcd client";
+constexpr const char* kUseEtcdctlForUsers = "use etcdctl to manage users and roles";
+constexpr auto kOtherCommands = std::to_array<OtherCommand>({
+    {"get",
+     "use etcdctl for current values, and `etcd-warden keys show KEY --from BACKUP-ID` for earlier "
+     "ones"},
+    {"put", "use etcdctl; `etcd-warden keys restore` only writes values from backups"},
+    {"del|keys del|keys delete|keys put", kUseEtcdctl},
+    {"txn", kUseEtcdctl},
+    {"lease", kUseEtcdctl},
+    {"lock", kUseEtcdctl},
+    {"elect", kUseEtcdctl},
+    {"watch", "use etcdctl to watch live changes, and `etcd-warden keys history` for past changes"},
+    {"auth", kUseEtcdctlForUsers},
+    {"user", kUseEtcdctlForUsers},
+    {"role", kUseEtcdctlForUsers},
+    {"compact|compaction",
+     "use `etcd-warden defragment --compact-after 5m`, which also frees the space"},
+    {"alarm disarm|alarm clear|alarm reset",
+     "use `etcd-warden defragment` for NOSPACE, and `etcd-warden member replace` for CORRUPT; "
+     "both clear the alarm after fixing its cause"},
+    {"check", "use `etcd-warden doctor` to find problems, and etcdctl for load tests"},
+    {"hashkv", "use `etcd-warden endpoint hashkv`, or `etcd-warden snapshot status` for a file"},
+    {"make-mirror", "use etcdctl; `etcd-warden keys restore --into-another-cluster` copies once"},
+    {"downgrade", "use etcdctl, and run `etcd-warden backup take` first"},
+    {"alerts", "`etcd-warden status` shows the current problems; Prometheus raises their alerts"},
+    {"daemon", "`etcd-warden status` shows whether it is running, and `etcd-warden serve` runs it"},
+    {"events|event|jobs|incidents|backup jobs|backup events|backup log|backup logs",
+     "`etcd-warden status --verbose` lists the recent jobs and incidents"},
+    {"history",
+     "`etcd-warden status --verbose` lists the recent jobs and incidents, and `etcd-warden keys "
+     "history` the changes to keys"},
+    {"log|logs",
+     "`etcd-warden status --verbose` lists the recent jobs and incidents; the service's full log "
+     "is in `journalctl -u etcd-warden`"},
+    {"schedule|schedules|backup schedule|backup schedules|backup next",
+     "`etcd-warden backup list` shows when the next backup is due; the schedules are in the "
+     "configuration"},
+    {"cert|certs|certificate|certificates|tls",
+     "`etcd-warden doctor --verbose` shows when the certificates expire"},
+    {"metrics|ui|web|dashboard",
+     "the daemon serves its status page and /metrics, by default at http://localhost:12379/"},
+    {"stop|restart|reload",
+     "use systemctl for the service. To restart an etcd member without alerts, first run "
+     "`etcd-warden maintenance start`"},
+    {"upgrade", "see `etcd-warden help upgrading`, or `help planned-maintenance` for etcd itself"},
+    {"migrate", "use etcdutl, and run `etcd-warden backup take` first"},
+});
+
 // What restic, kubectl, Velero and pgBackRest call these commands.
 constexpr auto kCommandSynonyms = std::to_array<Synonym>({
-    {"backups|snapshots|list|ls|snapshot list|snapshot ls", "backup list"},
+    {"backups|snapshots|list|ls|snapshot list|snapshot ls|backup history", "backup list"},
+    {"backup size|backup stats|get backup|get snapshot", "backup list"},
     {"offsite|off-site|destination|destinations|remote|copies", "backup list --destination NAME"},
+    {"backup offsite|backup destinations|backup copies", "backup list --destination NAME"},
     {"backup restore|rollback|repair", "recover"},
     {"restore latest", "recover --from latest --dry-run"},
-    {"undelete", "keys restore KEY --before-deletion"},
+    {"undelete|keys undelete|keys recover|restore key|restore keys", "keys restore KEY"},
+    {"keys revert|keys rollback", "keys restore KEY --before-change"},
     {"undo", "recover --undo"},
-    {"backup test|test|restore test|restore-test", "drill"},
-    {"backup now|backup new|backup run|backup save|backup start|snapshot create", "backup take"},
-    {"backup info|backup describe|backup inspect", "backup show"},
+    {"backup test|backup drill|test|restore test|restore-test|restore-drill", "drill"},
+    {"drills", "drill --history"},
+    {"backup now|backup new|backup run|backup save|backup start|backup create", "backup take"},
+    {"snapshot create|snapshot take", "backup take"},
+    {"backup info|backup describe|backup inspect|describe|inspect", "backup show BACKUP-ID"},
+    {"backup latest|backup last", "backup show latest"},
+    {"snapshot info|snapshot inspect|snapshot describe|snapshot show", "snapshot status FILE"},
     {"backup check", "backup verify"},
-    {"backup forget|backup expire", "backup delete"},
-    {"backup hold|backup keep", "backup pin"},
-    {"backup upload|backup push|backup sync", "backup copy"},
-    {"backup download|backup pull", "backup fetch"},
-    {"backup status|info|stats|leader|size", "status"},
+    {"backup forget|backup expire|forget|snapshot delete|snapshot rm", "backup delete"},
+    {"backup hold|backup keep|backup protect|backup lock", "backup pin"},
+    {"backup upload|backup push|backup sync|upload", "backup copy"},
+    {"backup download|backup pull|backup export|download", "backup fetch"},
+    {"backup status|info|stats|leader|size|quota|db|cluster|cluster-info", "status"},
+    {"member status|member health|member leader|maintenance status|maintenance list", "status"},
+    {"node|nodes", "member list"},
+    {"leader move|leader transfer|leader set|move leader|transfer leader", "move-leader MEMBER"},
+    {"transfer-leader|member move-leader|failover|switchover", "move-leader MEMBER"},
+    {"drain|cordon|maintenance on|maintenance enable|maintenance begin", "maintenance start"},
+    {"uncordon|maintenance off|maintenance disable", "maintenance end"},
+    {"alarms", "alarm list"},
+    {"endpoints", "endpoint status"},
     {"diff|backup diff|backup compare", "snapshot diff BACKUP-ID latest"},
-    {"keys list|keys ls|backup keys|backup contents|backup browse", "snapshot keys BACKUP-ID"},
+    {"changes|keys changes", "keys history --since 1h"},
+    {"du|usage|prefixes|keys du|keys size|keys usage|keys count|keys stats", "keys top --space"},
+    {"keys list|keys ls", "snapshot keys latest"},
+    {"backup keys|backup contents|backup browse", "snapshot keys BACKUP-ID"},
     {"backup get|backup cat", "keys show KEY --from BACKUP-ID"},
-    {"backup export", "backup fetch"},
-    {"backup schedule|backup policy|backup retention|schedule|retention", "check-config --print"},
+    {"backup policy|backup retention|retention", "backup prune --dry-run --explain"},
     {"run|start|server", "serve"},
     {"install|setup", "init"},
-    {"validate", "check-config"},
+    {"validate|config validate|config check", "check-config"},
     {"config|show-config|print-config", "check-config --print"},
-    {"compact", "defragment"},
 });
 
 // These apply in every group that has the command.
@@ -60,6 +132,9 @@ constexpr auto kVerbSynonyms = std::to_array<Synonym>({
 // The first word of `meant` is a flag that the command must have.
 constexpr auto kFlagSynonyms = std::to_array<Synonym>({
     {"-o|--output", "-w json"},
+    {"--size|--sizes|--usage", "--space"},
+    {"--follow|-f", "--watch"},
+    {"--offsite|--off-site", "--destination NAME"},
     {"--file|--backup|--snapshot|--id", "--from FILE|BACKUP-ID"},
     {"--out|--file", "--output FILE"},
     {"--debug", "--verbose"},
@@ -75,8 +150,23 @@ constexpr auto kFlagSynonyms = std::to_array<Synonym>({
     {"--repo|--repository|--remote", "--destination"},
 });
 
+bool IsAmong(std::string_view alternatives, std::string_view typed) {
+  return std::ranges::count(Split(alternatives, '|'), typed) > 0;
+}
+
 bool IsSynonymOf(const Synonym& synonym, std::string_view typed) {
-  return std::ranges::count(Split(synonym.typed, '|'), typed) > 0;
+  return IsAmong(synonym.typed, typed);
+}
+
+std::string FindCommandSynonym(const std::string& typed) {
+  for (const Synonym& each : kCommandSynonyms) {
+    if (IsSynonymOf(each, typed)) return std::string(each.meant);
+  }
+  return "";
+}
+
+std::string AskIfMeant(const std::string& meant) {
+  return meant.empty() ? "" : fmt::format("did you mean `etcd-warden {}`?", meant);
 }
 
 std::vector<const CLI::App*> ListShownCommands(const CLI::App& app) {
@@ -86,9 +176,7 @@ std::vector<const CLI::App*> ListShownCommands(const CLI::App& app) {
 // Returns the words after the program's name.
 std::string FindMeantCommand(const CLI::App& app, const std::string& word) {
   const std::string group = app.get_parent() == nullptr ? "" : app.get_name() + " ";
-  for (const Synonym& each : kCommandSynonyms) {
-    if (IsSynonymOf(each, group + word)) return std::string(each.meant);
-  }
+  if (std::string meant = FindCommandSynonym(group + word); !meant.empty()) return meant;
   std::vector<std::string_view> names;
   for (const CLI::App* each : ListShownCommands(app)) names.emplace_back(each->get_name());
   for (const Synonym& each : kVerbSynonyms) {
@@ -107,8 +195,32 @@ std::string FindMeantCommand(const CLI::App& app, const std::string& word) {
 }  // namespace
 
 std::string SuggestForCommand(const CLI::App& app, const std::string& word) {
-  const std::string meant = FindMeantCommand(app, word);
-  return meant.empty() ? "" : fmt::format("did you mean `etcd-warden {}`?", meant);
+  return AskIfMeant(FindMeantCommand(app, word));
+}
+
+std::string SuggestForWords(const CLI::App& root, const std::string& first,
+                            const std::string& second) {
+  if (const std::string meant = FindCommandSynonym(first + " " + second); !meant.empty())
+    return AskIfMeant(meant);
+  // With kubectl, the verb comes first.
+  const bool only_reads = IsAmong("get|list|ls|show|describe|view|print|check", first);
+  const CLI::App* group = FindCommandGroup(root, second);
+  if (group != nullptr && first != "get") {
+    if (std::string hint = SuggestForCommand(*group, first); !hint.empty()) return hint;
+  }
+  if (!only_reads) return "";
+  if (group != nullptr && IsAmong("member|alarm", group->get_name()))
+    return AskIfMeant(group->get_name() + " list");
+  if (IsAmong("status|health|version", second)) return AskIfMeant(second);
+  const std::string meant = FindCommandSynonym(second);
+  return meant.empty() ? AdviseOnTask(second) : AskIfMeant(meant);
+}
+
+std::string AdviseOnTask(const std::string& typed) {
+  for (const OtherCommand& each : kOtherCommands) {
+    if (IsAmong(each.name, typed)) return each.advice;
+  }
+  return "";
 }
 
 std::string SuggestForFlag(const CLI::App& app, const std::string& flag) {

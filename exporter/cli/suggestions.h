@@ -11,5 +11,11 @@ namespace warden::cli {
 // recognized.
 std::string SuggestForCommand(const CLI::App& app, const std::string& word);
 std::string SuggestForFlag(const CLI::App& app, const std::string& flag);
+// The same for an unknown command and the word after it, such as `get members` or `leader move`.
+std::string SuggestForWords(const CLI::App& root, const std::string& first,
+                            const std::string& second);
+// Explains how to do a task that has no command of its own, such as "compact" or "backup jobs".
+// Returns an empty string for other words.
+std::string AdviseOnTask(const std::string& typed);
 
 }  // namespace warden::cli

@@ -142,6 +142,11 @@ int RunDrillCommand(Console& console, const DrillFlags& flags) {
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   if (flags.history) return RunHistory(console, flags, command, *target);
+  if (flags.id == "list" || flags.id == "history" || flags.id == "status") {
+    return Fail(console, kUsage,
+                {Code::kInvalidArgument, "\"" + flags.id + "\" is not a backup ID",
+                 Remedy("", {"drill", {"--history"}}, " lists the past drills")});
+  }
   const auto request = MakeRequest(flags, *target);
   if (!request.ok()) return Fail(console, kUsage, request.error());
   const Status learnt =

@@ -119,6 +119,12 @@ TEST(Program, SuggestsWhatWasMeant) {
       {{"offsite", "status"}, "`etcd-warden backup list --destination NAME`"},
       {{"diff", "latest"}, "`etcd-warden snapshot diff BACKUP-ID latest`"},
       {{"verify"}, "`etcd-warden backup verify`"},
+      {{"get", "members"}, "`etcd-warden member list`"},
+      {{"get", "backups"}, "`etcd-warden backup list`"},
+      {{"create", "backup"}, "`etcd-warden backup take`"},
+      {{"delete", "backup", "24ce8a4a"}, "`etcd-warden backup delete`"},
+      {{"show", "config"}, "`etcd-warden check-config --print`"},
+      {{"leader", "move", "etcd-1"}, "`etcd-warden move-leader MEMBER`"},
       {{"backup", "take", "--tag", "x"}, "--reason TEXT"},
       {{"-v"}, "--version"},
       {{"recover", "--dryrun"}, "--dry-run"},
@@ -127,6 +133,19 @@ TEST(Program, SuggestsWhatWasMeant) {
     const Finished finished = RunWords(words);
     EXPECT_EQ(finished.code, kUsage) << meant;
     EXPECT_TRUE(finished.err.ends_with("did you mean " + meant + "?\n")) << finished.err;
+  }
+}
+
+TEST(Program, ExplainsTasksThatHaveNoCommand) {
+  const std::pair<std::vector<std::string>, std::string> guesses[] = {
+      {{"jobs"}, "status --verbose"},           {{"get", "events"}, "status --verbose"},
+      {{"backup", "logs"}, "status --verbose"}, {{"backup", "schedule"}, "backup list"},
+      {{"compact"}, "--compact-after"},         {{"get", "/some/key"}, "etcdctl"},
+  };
+  for (const auto& [words, named] : guesses) {
+    const Finished finished = RunWords(words);
+    EXPECT_EQ(finished.code, kUsage) << named;
+    EXPECT_NE(finished.err.find(named), std::string::npos) << finished.err;
   }
 }
 

@@ -107,6 +107,10 @@ TEST(Spelling, OlderFlagsMeanTheCurrentOnes) {
 TEST(Spelling, AcceptsTheHabitsOfOtherTools) {
   for (const auto& [typed, meant] : std::initializer_list<std::pair<const char*, const char*>>{
            {"backup ls --json", "backup list --write-out=json"},
+           {"backups ls", "backup list"},
+           {"members list", "member list"},
+           {"members -w json", "members -w json"},
+           {"key show keys", "keys show keys"},
            {"backup create -v", "backup take --verbose"},
            {"-o json --config f status", "status --write-out json --config.file f"},
            {"keys show k -oyaml", "keys show k --write-out=yaml"},
