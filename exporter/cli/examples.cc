@@ -23,6 +23,7 @@ etcd-warden check-config etcd-warden.yaml
 sudo etcd-warden check-config --print
 sudo etcd-warden rules --overrides overrides.yaml --directory /etc/prometheus
 sudo etcd-warden status
+sudo etcd-warden status --verbose
 etcd-warden status --endpoints https://10.0.0.11:2379 --cacert ca.crt --cert c.crt --key c.key
 etcd-warden status statefulset/etcd -n apisix
 etcd-warden ping
@@ -67,6 +68,7 @@ sudo etcd-warden keys export --incident 48211-9f3e --with-secrets --output shop.
 sudo etcd-warden keys diff deployment/web -n shop --since 1h
 sudo etcd-warden keys top --since 1h --by namespace
 sudo etcd-warden keys top --space
+sudo etcd-warden keys restore /app/config
 sudo etcd-warden keys restore --incident 48211-9f3e
 sudo etcd-warden keys restore --incident 48211-9f3e --apply
 sudo etcd-warden keys restore /app/config --at-time "10m ago" --changed

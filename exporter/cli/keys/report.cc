@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <ostream>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -98,6 +99,12 @@ void PrintLosses(Console& console, const keys::RestoreReport& report) {
 
 // Each write that displaces an object is named, and the first of the other writes.
 void PrintWrites(Console& console, const keys::RestoreReport& report) {
+  // After --apply, "missing" would read as the outcome.
+  const bool shows_action = console.is_screen() && report.is_applied;
+  const auto label = [&](const keys::Difference& each) -> std::string {
+    if (!shows_action) return NameOfDifference(each);
+    return each.is_missing() ? "restoring" : "reverting";
+  };
   std::vector<const keys::Difference*> others;
   for (const keys::Difference& each : report.plan.differences) {
     const auto effect = report.effects.find(each.key);
@@ -105,14 +112,15 @@ void PrintWrites(Console& console, const keys::RestoreReport& report) {
       others.push_back(&each);
       continue;
     }
-    console.out << "changed  " << ShowKey(console, each.key) << ": " << effect->second << "\n";
+    console.out << (shows_action ? "reverting  " : "changed  ") << ShowKey(console, each.key)
+                << ": " << effect->second << "\n";
   }
   std::stable_partition(others.begin(), others.end(), [](const keys::Difference* each) {
     const auto key = each->is_object ? kubernetes::ParseKey(each->key) : std::nullopt;
     return !key || !(key->is_derived() || key->is_transient());
   });
   for (std::size_t i = 0; i < std::min(others.size(), kKeysShown); ++i) {
-    console.out << NameOfDifference(*others[i]) << "  " << ShowKey(console, others[i]->key) << "\n";
+    console.out << label(*others[i]) << "  " << ShowKey(console, others[i]->key) << "\n";
   }
   PrintOmitted(console, others.size());
 }
@@ -123,9 +131,7 @@ std::vector<std::string> PrintableKeys(const std::vector<std::string>& keys) {
   return printable;
 }
 
-}  // namespace
-
-void PrintPlan(Console& console, const keys::RestoreReport& report) {
+void PrintComparison(Console& console, const keys::RestoreReport& report) {
   std::vector<Row> rows;
   for (const auto& [prefix, counts] : report.comparison.prefixes) {
     rows.push_back(RowOf(prefix.empty() ? "(none)" : mvcc::PrintableKey(prefix), counts));
@@ -140,6 +146,14 @@ void PrintPlan(Console& console, const keys::RestoreReport& report) {
                        .rows = rows,
                        .optional = {"WITH LEASE", "WRITE SIZE", "UNCHANGED"}});
   if (console.is_screen()) console.out << "\n";
+}
+
+}  // namespace
+
+void PrintPlan(Console& console, const keys::RestoreReport& report,
+               const std::optional<Invocation>& apply) {
+  if (!console.is_screen() || !report.is_applied || console.is_verbose)
+    PrintComparison(console, report);
   const std::vector<keys::Difference>& differences = report.plan.differences;
   PrintWrites(console, report);
   for (const std::string& remark : report.remarks) console.out << "NOTE  " << remark << "\n";
@@ -161,6 +175,10 @@ void PrintPlan(Console& console, const keys::RestoreReport& report) {
   }
   if (differences.empty()) {
     console.out << "There is nothing to write.\n";
+  } else if (!report.is_applied && console.is_screen() && apply) {
+    console.out << "\nNothing was changed. To write " << Count(differences.size(), "key")
+                << ", run:\n"
+                << WrapCommand("  ", console.printer(*apply), console.columns) << "\n";
   } else if (!report.is_applied) {
     console.out << "Nothing was changed. To write " << Count(differences.size(), "key")
                 << ", add --apply.\n";
@@ -173,7 +191,12 @@ void PrintRestored(Console& console, const keys::RestoreReport& report) {
   const keys::Restored& restored = report.restored;
   console.out << Count(restored.written, "key") << (restored.written == 1 ? " was" : " were")
               << " written (" << FormatBytes(restored.bytes) << ").\n";
-  PrintLeft(console, restored.left);
+  // An object that a controller has recreated is already listed as not restored.
+  std::set<std::string_view> listed;
+  for (const keys::UnrestoredKey& each : report.losses) listed.insert(each.key);
+  std::vector<keys::LeftKey> left = restored.left;
+  std::erase_if(left, [&](const keys::LeftKey& each) { return listed.contains(each.key); });
+  PrintLeft(console, left);
   const Remedy undo("To undo, run ", {"keys undo", {report.receipt}}, ".\n");
   console.out << undo.Format(console.printer);
 }

@@ -1,6 +1,7 @@
 // `keys restore`: brings deleted keys back into a living cluster.
 #include <CLI/Validators.hpp>
 #include <memory>
+#include <optional>
 #include <ostream>
 #include <string>
 #include <utility>
@@ -44,6 +45,9 @@ struct KeysRestoreFlags {
   bool changed = false;
   bool apply = false;
   bool into_another_cluster = false;
+  const CLI::App* app = nullptr;
+
+  bool has_source() const { return !from.empty() || before.given() || moment.target().given(); }
 };
 
 Result<kubernetes::Selector> ReadSelection(const KeysRestoreFlags& flags) {
@@ -96,15 +100,55 @@ keys::SourceOptions ReadSource(const KeysRestoreFlags& flags,
                                          .fetch = flags.identity.ForFetch(flags.unproven),
                                          .prefers_backup = true,
                                          .opens_keys = true}};
-  if (flags.before.given()) wanted.before = {flags.before.incident, flags.before.change};
+  if (flags.before.given() || !flags.has_source())
+    wanted.before = {flags.before.incident, flags.before.change};
   return wanted;
 }
 
-Status PlanAndExecute(Console& console, Format format, const keys::RestoreSource& source,
-                      const keys::RestoreOptions& options, const keys::Context& context) {
+// Without a source, the command acts as with --before-deletion. That only adds missing keys, so it
+// is no default for overwriting values, or for the whole keyspace.
+Status CheckDefaultSource(const KeysRestoreFlags& flags, const config::ClusterConfig& cluster) {
+  const bool has_archive = cluster.backup && cluster.backup->archive;
+  if (flags.has_source() || (has_archive && !flags.changed && !flags.all)) return {};
+  return {Code::kInvalidArgument, "choose the version to restore",
+          has_archive ? "add --before-change to revert the last change of a key, or else "
+                        "--before-deletion, --at-time, --at-revision, --from or --incident"
+                      : "add --from with a backup ID, \"latest\" or a snapshot file. Nothing is "
+                        "written without --apply"};
+}
+
+// The command that writes what the preview has shown. It specifies the state that was found,
+// because "latest" or "10m ago" can mean another one by then. Returns nullopt if a key could be
+// taken for a flag.
+std::optional<Invocation> MakeApplyCommand(const KeysRestoreFlags& flags,
+                                           const keys::RestoreOptions& options) {
+  std::vector<std::string> words = flags.app->get_option("KEY")->results();
+  if (std::ranges::any_of(words, [](const std::string& key) { return key.starts_with('-'); }))
+    return std::nullopt;
+  for (const char* name : {"--prefix", "--namespace", "--etcd-prefix", "--ignore", "--leases",
+                           "--rate", "--settle", "--output"}) {
+    const CLI::Option* option = flags.app->get_option(name);
+    if (option->count() == 0) continue;
+    for (const std::string& value : option->results()) words.insert(words.end(), {name, value});
+  }
+  if (options.selection.has_all_namespaces) words.emplace_back("--all-namespaces");
+  if (flags.all) words.emplace_back("--all");
+  if (options.with_related) words.emplace_back("--with-related");
+  if (options.with_changed) words.emplace_back("--changed");
+  if (options.allows_other_cluster) words.emplace_back("--into-another-cluster");
+  words.insert(words.end(), options.source_arguments.begin(), options.source_arguments.end());
+  words.emplace_back("--apply");
+  return Invocation{"keys restore", std::move(words)};
+}
+
+Status PlanAndExecute(Console& console, const KeysRestoreFlags& flags,
+                      const keys::RestoreSource& source, const keys::RestoreOptions& options,
+                      const keys::Context& context) {
+  const Format format = flags.format.format();
   WARDEN_ASSIGN_OR_RETURN(keys::KeyRestorer restorer,
                           keys::KeyRestorer::Prepare(source, options, context));
-  if (format != Format::kJson) PrintPlan(console, restorer.report());
+  if (format != Format::kJson)
+    PrintPlan(console, restorer.report(), MakeApplyCommand(flags, options));
   Status executed = restorer.Execute();
   if (format == Format::kJson) {
     console.out << DumpJson(ToJson(restorer.report(), console.printer), 2) << "\n";
@@ -116,11 +160,7 @@ Status PlanAndExecute(Console& console, Format format, const keys::RestoreSource
 
 Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock& clock,
                    const ConnectionFlags::Target& target) {
-  if (flags.from.empty() && !flags.before.given() && !flags.moment.target().given()) {
-    return {Code::kInvalidArgument, "choose the version to restore",
-            "add --before-deletion for deleted keys, or else --at-time, --at-revision, --from or "
-            "--incident. Nothing is written without --apply"};
-  }
+  WARDEN_RETURN_IF_ERROR(CheckDefaultSource(flags, target.cluster));
   WARDEN_ASSIGN_OR_RETURN(const kubernetes::Selector selector, ReadSelection(flags));
   WARDEN_ASSIGN_OR_RETURN(keys::RestoreOptions options,
                           ReadKeysOptions(flags, selector, target.cluster));
@@ -139,7 +179,7 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
   WARDEN_ASSIGN_OR_RETURN(const auto opened, keys::OpenSource(ReadSource(flags, target), selector,
                                                               options, living, reading));
   if (flags.unproven) options.source_arguments.emplace_back("--unproven");
-  return PlanAndExecute(console, flags.format.format(), opened->source.value(), options, living);
+  return PlanAndExecute(console, flags, opened->source.value(), options, living);
 }
 
 int RunKeysRestore(Console& console, const KeysRestoreFlags& flags, const Clock& clock,
@@ -165,6 +205,7 @@ void DeclareObjectFlags(CLI::App& app, KeysRestoreFlags& flags) {
 
 Run DeclareKeysRestore(CLI::App& app) {
   auto flags = std::make_shared<KeysRestoreFlags>();
+  flags->app = &app;
   app.add_option(
          "--from", flags->from,
          "Snapshot file, backup ID or \"latest\" (the newest backup, or the archive with --at-time "
@@ -202,6 +243,8 @@ Run DeclareKeysRestore(CLI::App& app) {
   flags->connection.Declare(app, "10s", {.limits_requests = true});
   flags->format.Declare(app);
   app.footer(
+      "With an archive, the default is --before-deletion.\n"
+      "\n"
       "Writes missing keys back to the live cluster, skipping any that another client writes\n"
       "in the meantime. Requires etcd's root role or readwrite permission on the keys. Values\n"
       "are never printed, but the undo file contains overwritten values, so protect it like a\n"
