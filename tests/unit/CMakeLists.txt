@@ -311,7 +311,7 @@ warden_test(cli_test
   SOURCES cli/command_printer_test.cc cli/completion_test.cc cli/connection_test.cc cli/copies_test.cc
           cli/help_test.cc cli/help_text_test.cc cli/latest_test.cc cli/output_test.cc cli/program_test.cc
           cli/progress_test.cc cli/screen_test.cc cli/spelling_test.cc cli/status_screen_test.cc
-          cli/activity_line_test.cc cli/visible_output_test.cc
+          cli/activity_line_test.cc cli/everyday_output_test.cc cli/visible_output_test.cc
   DEPENDS warden_cli warden_test_databases re2::re2)
 
 # Long tests that only compute run one after the other from the start. They keep a processor busy while

@@ -7,10 +7,14 @@
 #include "exporter/backup/local_forms.h"
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
+#include "exporter/base/wording.h"
+#include "exporter/cli/backup/activity.h"
 #include "exporter/cli/command.h"
 #include "exporter/cli/flags/backup_target.h"
 #include "exporter/cli/output/backup_screen.h"
 #include "exporter/cli/output/output.h"
+#include "exporter/doctor/running_daemon.h"
+#include "exporter/offsite/copy_retention.h"
 #include "exporter/offsite/round.h"
 #include "exporter/offsite/sharing.h"
 #include "exporter/offsite/store.h"
@@ -160,6 +164,73 @@ Status AddSharedBackups(Console& console, const config::ClusterConfig& cluster,
   return {};
 }
 
+// Uses only the local records, so it never waits for a destination.
+Status AddPendingUploads(Console& console, const config::ClusterConfig& cluster,
+                         BackupListing& listing) {
+  if (cluster.backup->destinations.empty() || listing.backups.empty()) return {};
+  CommandEnv command(console);
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local,
+                          backup::SummaryCache::Of(command.files(), cluster.backup->directory)
+                              ->Read(backup::Freshness::kFiles));
+  const offsite::CopySource source = offsite::CopySourceOf(cluster);
+  for (const config::DestinationConfig& destination : cluster.backup->destinations) {
+    if (std::ranges::count(listing.unknown_destinations, destination.name) > 0) continue;
+    WARDEN_ASSIGN_OR_RETURN(const offsite::Round round,
+                            offsite::Round::Begin(source, destination, command.ForCopies(),
+                                                  {.at = SteadyTime::max(), .stop = {}}));
+    for (const std::string& id : offsite::ListPendingBackups(round, *local)) {
+      // A shared destination has just been listed, and may have copies that the records lack.
+      const auto known = listing.copies->find(id);
+      if (known == listing.copies->end() ||
+          std::ranges::count(known->second, destination.name) == 0)
+        listing.pending[id].push_back(destination.name);
+    }
+    if (const offsite::CopyState state = round.store.State(); state.failures > 0) {
+      listing.remarks.push_back("The last attempt to update " + destination.name +
+                                " FAILED: " + ToSingleLine(state.error));
+    }
+  }
+  return {};
+}
+
+// Promises a backup only if a daemon runs with this very configuration.
+std::string DescribeNextBackup(const std::string& config_file, const config::ValidConfig& config,
+                               const config::ClusterConfig& cluster, std::optional<WallTime> due) {
+  if (!due) return "No backup is scheduled.";
+  const Result<doctor::DaemonReport> daemon =
+      doctor::AskDaemon(config_file, cluster, doctor::DaemonTopic::kItself,
+                        {.at = MachineClock().Steady() + Seconds(2), .stop = {}});
+  const std::string when = DescribeDueTime(*due, MachineClock().Now());
+  if (daemon.ok() && daemon->config_digest == doctor::ConfigDigest(config))
+    return "The next backup is " + when + " (" + Absolute(*due) + ").";
+  if (daemon.ok())
+    return "The next backup is UNKNOWN: the daemon has not loaded this configuration.";
+  // A daemon in a container has no socket here, but it holds the lock.
+  const auto is_locked =
+      IfPresent(MachineFiles().IsLocked(cluster.backup->directory / backup::kLockName));
+  if (is_locked.ok() && !is_locked->value_or(false))
+    return "The daemon is not running, so this host takes no scheduled backups.";
+  return "The next backup is " + when + " if the daemon is running; it cannot be queried.";
+}
+
+// Adds what only a terminal shows: the schedule, the last failure and the pending uploads.
+void AddBackupOutlook(Console& console, const std::string& config_file,
+                      const config::ValidConfig& config, const config::ClusterConfig& cluster,
+                      BackupListing& listing) {
+  if (const Result<DaemonActivity> activity = ReadDaemonActivity(cluster); activity.ok()) {
+    listing.remarks.push_back(DescribeNextBackup(config_file, config, cluster, activity->next_run));
+    const std::string failure = DescribeLastFailure(activity->jobs, MachineClock().Now());
+    if (!failure.empty()) {
+      const Remedy jobs("To list the recent jobs, run ", {"status", {"--verbose"}}, ".");
+      listing.remarks.insert(listing.remarks.end(), {failure, jobs.Format(console.printer)});
+    }
+  } else {
+    listing.remarks.push_back("The jobs are UNKNOWN: " + activity.error().cause());
+  }
+  if (const Status added = AddPendingUploads(console, cluster, listing); !added.ok())
+    listing.remarks.push_back("The pending uploads are UNKNOWN: " + added.cause());
+}
+
 int RunBackupList(Console& console, const BackupListFlags& flags) {
   PosixFiles files;
   const auto config = flags.target.Load(console);
@@ -193,6 +264,7 @@ int RunBackupList(Console& console, const BackupListFlags& flags) {
       }
     }
     if (console.is_screen()) {
+      AddBackupOutlook(console, flags.target.loaded_file(), *config, *cluster, shown);
       console.out << (cluster == clusters->front() ? "" : "\n")
                   << FormatBackupList(console, shown, SystemClock().Now());
     }
@@ -223,6 +295,10 @@ Run DeclareBackupList(CLI::App& app) {
   app.add_flag("--unproven", flags->accepts_unproven,
                "With --destination: include copies that cannot be authenticated");
   flags->format.Declare(app);
+  app.footer(
+      "On a terminal, also shows the next scheduled backup and the last failed job. In piped\n"
+      "output, LEVEL is how far a backup was verified: 0 checksum, 1 pages, 2 records, 3 hash\n"
+      "confirmed by a quorum. CLASS selects the retention rules that apply to it.");
   return [flags](Console& console) { return RunBackupList(console, *flags); };
 }
 

@@ -5,12 +5,14 @@
 #include <string>
 #include <vector>
 
+#include "exporter/base/act_as_owner.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/deployment.h"
 #include "exporter/base/interruption.h"
 #include "exporter/base/terminal.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/cli/backup/activity.h"
 #include "exporter/cli/cluster/doctor.h"
 #include "exporter/cli/command.h"
 #include "exporter/cli/flags/backup_target.h"
@@ -27,6 +29,7 @@
 #include "exporter/health/assess.h"
 #include "exporter/health/checkup.h"
 #include "exporter/health/recovery_report.h"
+#include "exporter/offsite/share.h"
 #include "exporter/recover/daemon_store.h"
 
 namespace warden::cli {
@@ -219,6 +222,33 @@ health::RecoveryReport ReportRecovery(const setup::Target& target,
   return {health::Recoverability::Uniform(all)};
 }
 
+Result<DaemonActivity> ReadActivityAsOwner(const config::ClusterConfig& cluster) {
+  const Files::Path& directory = cluster.backup.value().directory;
+  WARDEN_RETURN_IF_ERROR(offsite::PingShare(directory));
+  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(directory));
+  return ReadDaemonActivity(cluster);
+}
+
+// Adds the next backup to the checklist. Returns the recent jobs and incidents for --verbose.
+std::string ReportActivity(const Console& console, const config::ClusterConfig& cluster,
+                           health::DaemonState daemon, health::RecoveryReport& report) {
+  const bool shows_next = console.is_screen() && daemon == health::DaemonState::kRunning;
+  if (!cluster.backup || report.recovery.is_uniform() || !(shows_next || console.is_verbose))
+    return "";
+  const Result<DaemonActivity> activity = ReadActivityAsOwner(cluster);
+  if (!activity.ok()) {
+    // The checklist already reports records that cannot be read.
+    return console.is_verbose ? "\nThe jobs are UNKNOWN: " + activity.error().cause() + "\n" : "";
+  }
+  const WallTime now = report.recovery.now;
+  if (shows_next && activity->next_run) {
+    report.others.push_back(
+        {.subject = "schedule",
+         .found = "the next backup is " + DescribeDueTime(*activity->next_run, now)});
+  }
+  return console.is_verbose ? FormatRecentActivity(*activity, console) : "";
+}
+
 struct StatusResult {
   const etcd::ClusterView& view;
   const diagnosis::Verdict& verdict;
@@ -249,11 +279,13 @@ void PrintStatus(Console& console, Format format, const setup::Target& target,
     console.out.flush();
   }
   health::RecoveryReport report = ReportRecovery(target, verdict, result.daemon);
+  const std::string activity =
+      format == Format::kJson ? "" : ReportActivity(console, target.cluster, result.daemon, report);
   Findings notes = result.credentials;
   notes.insert(notes.end(), verdict.unchecked.begin(), verdict.unchecked.end());
   if (console.is_screen()) {
     report.others.insert(report.others.end(), notes.begin(), notes.end());
-    console.out << FormatRecoveryScreen(report.recovery, report.others, console)
+    console.out << FormatRecoveryScreen(report.recovery, report.others, console) << activity
                 << FormatRecoverHint(verdict, console);
     return;
   }
@@ -265,7 +297,7 @@ void PrintStatus(Console& console, Format format, const setup::Target& target,
              !report.recovery.is_uniform()) {
     // With flags alone, the output stays a drop-in for etcdctl's.
     console.out << FormatClusterHeadline(cluster, verdict, facts.now) << "\n"
-                << FormatRecoveryScreen(report.recovery, report.others, console);
+                << FormatRecoveryScreen(report.recovery, report.others, console) << activity;
   }
   for (const Finding& each : notes) {
     if (each.severity >= Severity::kNotChecked) Note(console, FormatFindingLine(console, each));
@@ -410,7 +442,7 @@ Run DeclareStatus(CLI::App& app) {
   app.add_option("--stopped-members", flags->stopped_members)->group("");
   app.footer(
       "Checks every member, and whether the cluster could be recovered right now. It reads the\n"
-      "daemon's records and contacts no destination.\n"
+      "daemon's records and contacts no destination. --verbose adds recent jobs and incidents.\n"
       "Exits with 1 if a member is unhealthy or cannot be checked, data may have been lost, or\n"
       "the daemon still uses an expired certificate. Use `doctor` to also fail on backup "
       "problems.");

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <span>
 
 #include "exporter/backup/local_forms.h"
 #include "exporter/base/text.h"
@@ -23,7 +24,13 @@ bool IsManualBackup(const backup::Manifest& backup) {
 std::string DescribeCopiesOf(const BackupListing& listing, const std::string& id) {
   if (!listing.copies) return "";
   const auto found = listing.copies->find(id);
-  if (found != listing.copies->end()) return Join(found->second, ",");
+  const auto pending = listing.pending.find(id);
+  const bool is_pending = pending != listing.pending.end();
+  if (found != listing.copies->end()) {
+    return Join(found->second, ",") +
+           (is_pending ? " (pending: " + Join(pending->second, ",") + ")" : "");
+  }
+  if (is_pending) return "pending";
   return listing.unknown_destinations.empty() ? "none" : "UNKNOWN";
 }
 
@@ -74,6 +81,19 @@ std::string KeepFirstRows(const Console& console, Table& table, const std::strin
   const std::size_t more = table.rows.size() - kRowsShown;
   table.rows.resize(kRowsShown);
   return "\n--verbose also lists " + Count(more, "older " + noun) + ".\n";
+}
+
+// Explains the terms of the rows that are shown.
+std::string FormatBackupLegend(const Console& console, const BackupListing& listing,
+                               std::size_t rows) {
+  const auto is_for_archive = [](const backup::Manifest& each) {
+    return each.trigger.needed_by == "the archive";
+  };
+  std::string text;
+  if (std::ranges::any_of(std::span(listing.backups).first(rows), is_for_archive))
+    text += "\"for the archive\": taken automatically as a base for point-in-time recovery.\n";
+  if (console.is_verbose) text += "CLASS selects the retention rules that apply to a backup.\n";
+  return text.empty() ? "" : "\n" + text;
 }
 
 std::string NameDrilled(const drill::DrillReceipt& receipt) {
@@ -138,9 +158,11 @@ std::string DescribePins(const backup::Manifest& backup, WallTime now) {
 }
 
 std::string FormatBackupList(const Console& console, const BackupListing& listing, WallTime now) {
+  std::string remarks;
+  for (const std::string& remark : listing.remarks) remarks += remark + "\n";
   if (listing.backups.empty()) {
     const char* label = listing.copies ? "To take one: " : "To scan the destination: ";
-    return fmt::format("{} has no backups.\n\n{}\n", listing.owner,
+    return fmt::format("{} has no backups.\n{}\n{}\n", listing.owner, remarks,
                        WrapCommand(label, console.printer(listing.if_empty), console.columns));
   }
   Table table{.header = {"ID", "TAKEN", "SIZE", "STORED", "VERIFIED", "COPIES", "MEMBER", "CLASS",
@@ -157,7 +179,8 @@ std::string FormatBackupList(const Console& console, const BackupListing& listin
   for (const std::string& name : listing.unknown_destinations) {
     text += "The copies at " + name + " are UNKNOWN: the local index cannot be read.\n";
   }
-  return text + "\n" + FormatColumns(table, console.columns) + more;
+  return text + remarks + "\n" + FormatColumns(table, console.columns) +
+         FormatBackupLegend(console, listing, table.rows.size()) + more;
 }
 
 std::string FormatDrill(const Console& console, const drill::DrillReceipt& receipt) {

@@ -31,6 +31,9 @@ struct BackupListing {
   std::optional<std::map<std::string, std::vector<std::string>>> copies = {};
   std::vector<std::string> unknown_destinations = {};  // their records cannot be read
   Invocation if_empty = {"backup take"};
+  // The destinations to which each backup still has to be uploaded, by its ID.
+  std::map<std::string, std::vector<std::string>> pending = {};
+  std::vector<std::string> remarks = {};  // sentences that follow the summary
 };
 std::string FormatBackupList(const Console& console, const BackupListing& listing, WallTime now);
 

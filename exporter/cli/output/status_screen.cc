@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
@@ -58,6 +59,16 @@ Row ToScreenRow(const diagnosis::MemberVerdict& member) {
   return row;
 }
 
+// Members with different or unknown quotas have only their percentages in the table.
+std::string DescribeSharedQuota(const diagnosis::Verdict& verdict) {
+  std::set<std::uint64_t> quotas;
+  for (const diagnosis::MemberVerdict& member : verdict.members) {
+    if (member.status) quotas.insert(member.quota.bytes.value_or(0));
+  }
+  if (quotas.size() != 1 || quotas.contains(0)) return "";
+  return "The quota is " + FormatBytes(*quotas.begin()) + " per member.\n";
+}
+
 std::string DescribeVoters(const diagnosis::Verdict& verdict) {
   if (verdict.voters == 0) return "member list unavailable";
   std::string healthy =
@@ -95,15 +106,11 @@ std::string_view DescribeImpact(health::State state, const diagnosis::Verdict& v
   return state == health::State::kOk ? "is healthy" : "is degraded";
 }
 
-// Most texts already give the time of their evidence.
-std::string DescribeCheck(const health::RecoveryCheck& check, WallTime now,
-                          const Console& console) {
+std::string DescribeCheck(const health::RecoveryCheck& check) {
   const std::string state = check.state == health::CheckState::kFailed
                                 ? fmt::format("FAILED ({})", diagnosis::LevelName(check.severity))
                                 : std::string(health::CheckStateLabel(check.state));
-  const bool has_time = check.evidence && console.is_verbose;
-  return fmt::format("{}: {}{}", state, ToSingleLine(check.text, 2000),
-                     has_time ? " (as of " + Relative(*check.evidence, now) + ")" : "");
+  return fmt::format("{}: {}", state, ToSingleLine(check.text, 2000));
 }
 
 }  // namespace
@@ -156,7 +163,7 @@ std::string FormatClusterScreen(const health::Cluster& cluster, const diagnosis:
     table.optional.clear();
   }
   std::ranges::sort(table.rows, [](const Row& a, const Row& b) { return ComesBefore(a[0], b[0]); });
-  return text + "\n" + FormatColumns(table, console.columns);
+  return text + "\n" + FormatColumns(table, console.columns) + DescribeSharedQuota(verdict);
 }
 
 std::string FormatRecoverHint(const diagnosis::Verdict& verdict, const Console& console) {
@@ -203,7 +210,7 @@ std::string FormatRecoveryScreen(const health::Recoverability& recovery, const F
       if (!check.applies && !console.is_verbose) continue;
       // A deliberate choice needs no advice.
       const bool has_step = check.state != health::CheckState::kNotConfigured || console.is_verbose;
-      add(health::CheckLabel(id), DescribeCheck(check, recovery.now, console),
+      add(health::CheckLabel(id), DescribeCheck(check),
           has_step ? health::AdviseWithRunbook({.advice = check.next_step, .alert = check.alert})
                    : Remedy());
     }

@@ -1,0 +1,139 @@
+#include "exporter/cli/backup/activity.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "exporter/backup/catalogue.h"
+#include "exporter/backup/schedule_store.h"
+#include "exporter/base/env.h"
+#include "exporter/base/text.h"
+#include "exporter/base/wording.h"
+#include "exporter/cli/output/backup_screen.h"
+#include "exporter/cli/output/screen.h"
+#include "exporter/health/incident_store.h"
+#include "exporter/offsite/share.h"
+
+namespace warden::cli {
+namespace {
+
+constexpr Seconds kActivityTimeout{10};
+constexpr std::size_t kRecentRows = 5;
+constexpr std::chrono::hours kFailureShownFor{24};
+
+// Starts from the same records as a daemon that has just started.
+std::optional<WallTime> FindNextRun(const config::ClusterConfig& cluster,
+                                    const std::vector<backup::Job>& jobs) {
+  const config::BackupConfig& config = cluster.backup.value();
+  const WallTime now = MachineClock().Now();
+  backup::ScheduleStates states = backup::LoadSchedules(
+      MachineFiles(), config.directory / backup::kSchedulesName, WarningLog());
+  backup::MergeSchedules(states, jobs, now);
+  std::optional<WallTime> first;
+  for (const config::ScheduleConfig& schedule : config.schedules) {
+    const backup::ScheduleState state = backup::Settle(schedule, states[schedule.name], now);
+    const std::optional<WallTime> next = backup::NextRun(schedule, cluster.name, state, now);
+    if (next) first = std::min(first.value_or(*next), *next);
+  }
+  return first;
+}
+
+Status LoadActivity(const config::ClusterConfig& cluster, DaemonActivity& activity) {
+  const Files::Path& directory = cluster.backup.value().directory;
+  const backup::JobStore store(MachineFiles(), directory / backup::kJobsName);
+  Status unread;
+  WARDEN_ASSIGN_OR_RETURN(auto jobs, IfPresent(store.Load(WarningLog(), &unread)));
+  WARDEN_RETURN_IF_ERROR(unread);
+  if (jobs) activity.jobs = *std::move(jobs);
+  activity.next_run = FindNextRun(cluster, activity.jobs);
+  auto incidents = health::LoadIncidents(MachineFiles(), directory);
+  if (incidents.status().code() != Code::kNotFound) activity.incidents = std::move(incidents);
+  return {};
+}
+
+std::string DescribeJobTrigger(const backup::Trigger& trigger) {
+  const bool is_manual = trigger.kind == backup::TriggerKind::kManual &&
+                         trigger.needed_by.empty() && trigger.by.empty();
+  return is_manual ? "manual" : trigger.Describe();
+}
+
+Row JobToRow(const backup::Job& job) {
+  std::vector<std::string> ids;
+  std::ranges::transform(job.backup_ids, std::back_inserter(ids), ShortId);
+  const bool has_failed = job.state == backup::JobState::kFailed;
+  return {FormatTime(job.created), DescribeJobTrigger(job.trigger),
+          has_failed ? "FAILED" : std::string(backup::JobStateName(job.state)), Join(ids, ","),
+          ToSingleLine(job.error, 2000)};
+}
+
+// Routine runs would soon push every failure out of a short list, so failures have their own quota.
+std::string FormatRecentJobs(const std::vector<backup::Job>& jobs, std::size_t columns) {
+  if (jobs.empty()) return "No jobs are recorded.\n";
+  Table table{.header = {"REQUESTED", "TRIGGER", "RESULT", "BACKUP", "DETAILS"}, .rows = {}};
+  std::size_t failures = 0;
+  for (auto job = jobs.rbegin(); job != jobs.rend(); ++job) {
+    const bool is_shown_failure =
+        job->state == backup::JobState::kFailed && ++failures <= kRecentRows;
+    if (table.rows.size() < kRecentRows || is_shown_failure) table.rows.push_back(JobToRow(*job));
+  }
+  const char* const title =
+      table.rows.size() > kRecentRows ? "Recent jobs, and earlier failures:\n" : "Recent jobs:\n";
+  return title + FormatColumns(table, columns);
+}
+
+std::string FormatRecentIncidents(const std::vector<diagnosis::Incident>& incidents,
+                                  std::size_t columns) {
+  if (incidents.empty()) return "No incidents are recorded.\n";
+  Table table{.header = {"BEGAN", "LASTED", "INCIDENT"}, .rows = {}};
+  for (auto each = incidents.rbegin(); each != incidents.rend(); ++each) {
+    if (table.rows.size() == kRecentRows) break;
+    // The daemon may have stopped before the incident ended, so it is not called ongoing.
+    table.rows.push_back({FormatTime(each->began),
+                          each->ended ? Span(*each->ended - each->began) : "no end recorded",
+                          ToSingleLine(each->worst.found, 2000)});
+  }
+  return "Recent incidents:\n" + FormatColumns(table, columns);
+}
+
+}  // namespace
+
+Result<DaemonActivity> ReadDaemonActivity(const config::ClusterConfig& cluster) {
+  const Files::Path& directory = cluster.backup.value().directory;
+  const auto activity = std::make_shared<DaemonActivity>();
+  WARDEN_RETURN_IF_ERROR(offsite::AccessShare(
+      directory, [activity, cluster] { return LoadActivity(cluster, *activity); },
+      {.at = MachineClock().Steady() + kActivityTimeout, .stop = {}}));
+  return std::move(*activity);
+}
+
+std::string DescribeDueTime(WallTime due, WallTime now) {
+  if (now - due > backup::kLate) return "overdue by " + Span(now - due);
+  return due - now < Seconds(1) ? "due now" : "due " + Relative(due, now);
+}
+
+std::string DescribeLastFailure(const std::vector<backup::Job>& jobs, WallTime now) {
+  bool has_succeeded = false;
+  for (auto job = jobs.rbegin(); job != jobs.rend(); ++job) {
+    has_succeeded = has_succeeded || job->state == backup::JobState::kSucceeded;
+    if (job->state != backup::JobState::kFailed) continue;
+    const WallTime ended = job->finished.value_or(job->created);
+    if (has_succeeded && now - ended > kFailureShownFor) return "";
+    const std::string when = Relative(ended, now);
+    return has_succeeded ? fmt::format("A job failed {}, and a later one succeeded.", when)
+                         : fmt::format("A job FAILED {}: {}", when, ToSingleLine(job->error, 2000));
+  }
+  return "";
+}
+
+std::string FormatRecentActivity(const DaemonActivity& activity, const Console& console) {
+  const std::size_t columns = console.is_screen() ? console.columns : kScreenColumns;
+  const std::string incidents =
+      activity.incidents.ok()
+          ? FormatRecentIncidents(*activity.incidents, columns)
+          : "The incidents are UNKNOWN: " + activity.incidents.error().cause() + "\n";
+  return "\n" + FormatRecentJobs(activity.jobs, columns) + "\n" + incidents;
+}
+
+}  // namespace warden::cli
