@@ -165,6 +165,39 @@ class Screens(ArchiveTest):
         self.assertIn("REVISIONS", screen)
         self.assertEqual(1, screen.count(recipient), screen)
 
+    def test_everyday_questions_are_answered_by_the_first_command(self) -> None:
+        self.config = self.configure(self.etcd, schedules=[{"cron": "0 0 1 7 *"}])
+        warden = self.serve(self.config)
+        self.wait_for_base(warden)
+        for key in ("/shop/other", "/shop/cart"):
+            self.etcd.etcdctl("put", key, "1")
+        for key in ("/shop/other", "/shop/cart"):
+            self.etcd.etcdctl("del", key)
+        self.wait_until_covered(warden, time.time())
+
+        self.assertRegex(self.look_at("backup list", "0"), r"next backup is due in .*-07-01")
+        self.assertIn("next backup is due in", self.look_at("status", "0"))
+        self.assertRegex(self.look_at("status --verbose", "0"), r"for the archive +succeeded")
+        self.assertIn(warden.backups()[0]["id"], self.look_at("backup verify latest", "0"))
+        self.assertRegex(self.look_at("members", "0"), r"leader is (?!UNKNOWN)")
+        self.assertIn("No alarms", self.look_at("alarm list", "0"))
+
+        self.look_at("keys restore /shop/cart --changed", "2")
+        preview = self.look_at("keys restore /shop/cart", "0")
+        self.assertEqual("", self.etcd.etcdctl("get", "/shop/", "--prefix").strip())
+        [command] = re.findall(r"(?m)^  etcd-warden (.*)", preview.replace("\\\n", ""))
+        applied = self.look_at(command, "0")
+        self.assertNotRegex(preview + applied, "2 keys")
+        self.assertNotIn("missing", applied.lower())
+        self.assertEqual(
+            ["/shop/cart", "1"], self.etcd.etcdctl("get", "/shop/", "--prefix").split()
+        )
+        self.assertTrue(self.look_at("keys show /shop/cart --before-deletion").endswith("1\n"))
+
+        warden.stop()
+        for line in ("backup list", "status"):
+            self.assertNotIn("next backup", self.look_at(line))
+
     def test_every_command_holds_the_width(self) -> None:
         warden = self.serve(self.config)
         self.wait_for_base(warden)

@@ -65,7 +65,8 @@ std::vector<Row> Facts(const backup::Manifest& backup, const Json& copies) {
   return rows;
 }
 
-void PrintBackupScreen(Console& console, const backup::Manifest& backup, const Json& copies) {
+void PrintBackupScreen(Console& console, const backup::Manifest& backup, const Json& copies,
+                       const std::string& file) {
   console.out << "Backup " << ShortId(backup.id) << " was taken "
               << Relative(backup.created, MachineClock().Now()) << " (" << DescribeOrigin(backup)
               << "): "
@@ -81,6 +82,7 @@ void PrintBackupScreen(Console& console, const backup::Manifest& backup, const J
     if (console.is_verbose) return false;
     return fact[0] == "sha256" || fact[0] == "job" || (fact[0] == "voters" && is_confirmed);
   });
+  if (!file.empty()) facts.push_back({"file", file});
   PrintTable(console, {{"FACT", ""}, facts});
 }
 
@@ -111,7 +113,10 @@ int RunBackupShow(Console& console, const BackupShowFlags& flags) {
     }
   }
   if (console.is_screen()) {
-    PrintBackupScreen(console, *backup, copies);
+    Files::Path path;
+    if (file.ok() && file->form != backup::LocalForm::kOffloaded)
+      path = target->backup().directory / backup::LocalFileName(backup->id, file->form);
+    PrintBackupScreen(console, *backup, copies, path.string());
     return kSuccess;
   }
   Json json = backup::ToListedJson(*backup);

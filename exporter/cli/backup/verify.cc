@@ -104,7 +104,8 @@ int ReportVerified(Console& console, const BackupVerifyFlags& flags, std::vector
   const auto is_intact_backup = [&](const Row& row) {
     return backup::IsId(row[0]) && is_intact(row);
   };
-  const std::size_t intact = console.is_verbose ? 0 : std::erase_if(rows, is_intact_backup);
+  const bool lists_each = console.is_verbose || !flags.ids.empty();
+  const std::size_t intact = lists_each ? 0 : std::erase_if(rows, is_intact_backup);
   if (intact > 0) rows.insert(rows.begin(), {"backups", Count(intact, "file"), "ok"});
   if (!rows.empty()) console.out << "\n";
   PrintTable(console, {{"CHECKED", "SIZE", "RESULT"}, rows});

@@ -1,5 +1,6 @@
 // `alarm list` of etcdctl.
 #include <memory>
+#include <ostream>
 #include <string>
 #include <utility>
 
@@ -53,6 +54,7 @@ int RunAlarmList(Console& console, const AlarmListFlags& flags, const Clock& clo
   }
   output.json = WithoutEmpty({{"header", ToJson(HeaderOf(*status))}, {"alarms", alarms}});
   output.Print(console, flags.format.format());
+  if (console.is_screen() && status->alarms.empty()) console.out << "No alarms are active.\n";
   return kSuccess;
 }
 

@@ -1,4 +1,6 @@
 #include <memory>
+#include <ostream>
+#include <set>
 #include <utility>
 
 #include "exporter/base/text.h"
@@ -45,6 +47,19 @@ void AddMember(const etcd::Member& member, bool is_hex, EtcdctlOutput& output) {
   output.fields += "\n";
 }
 
+// etcdctl's columns do not show the leader, so a terminal gets it below the table.
+void PrintLeaderLine(Console& console, const etcd::ClusterView& view,
+                     const etcd::MemberList& members) {
+  if (!console.is_screen()) return;
+  std::set<std::uint64_t> leaders;
+  for (const auto& [id, endpoint] : etcd::StatusByMember(view))
+    leaders.insert(endpoint->status.value->leader_id);
+  std::string leader = leaders.size() == 1 ? etcd::MemberName(members, *leaders.begin()) : "";
+  if (leader.empty()) leader = "UNKNOWN";
+  const Remedy status("For health and database sizes, run ", {"status"}, ".");
+  console.out << "\nThe leader is " << leader << ". " << status.Format(console.printer) << "\n";
+}
+
 int RunMemberList(Console& console, const MembersFlags& flags, const Clock& clock,
                   const ConnectionFlags::Target& target) {
   const etcd::ClusterView view =
@@ -67,13 +82,15 @@ int RunMemberList(Console& console, const MembersFlags& flags, const Clock& cloc
   output.AddFields(header);
   for (const etcd::Member& member : *members) AddMember(member, flags.is_hex, output);
   output.Print(console, flags.format.format());
+  PrintLeaderLine(console, view, *members);
   return kSuccess;
 }
 
 int RunMembers(Console& console, const MembersFlags& flags, const Clock& clock,
                const ConnectionFlags::Target& target) {
-  const auto cluster = etcd::MakeCluster(target.options, clock);
-  const Result<etcd::MemberList> members = etcd::ListMembers(*cluster, target.deadline);
+  const etcd::ClusterView view =
+      etcd::MakeCluster(target.options, clock)->Observe(target.deadline)->Wait();
+  const Result<etcd::MemberList> members = etcd::ListMembers(view);
   if (!members.ok()) return Fail(console, kFailed, members.error());
   std::vector<Row> rows;
   Json json = Json::array();
@@ -88,6 +105,7 @@ int RunMembers(Console& console, const MembersFlags& flags, const Clock& clock,
                     {"is_learner", member.is_learner}});
   }
   Print(console, flags.format.format(), kMembersHeader, rows, json);
+  PrintLeaderLine(console, view, *members);
   return kSuccess;
 }
 

@@ -44,6 +44,7 @@ Status PrintShown(Console& console, Format format, const history::Values& values
     for (const std::string& remark : shown->remarks) Note(console, Join({name, remark}, ": "));
     if (values.size() == 1 && !shown->object && format != Format::kJson) {
       console.bytes() << shown->bytes;
+      if (console.is_screen() && !shown->bytes.ends_with('\n')) console.bytes() << "\n";
       return {};
     }
     documents.push_back(ToDocument(key, value, *std::move(shown)));

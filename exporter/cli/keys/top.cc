@@ -129,6 +129,8 @@ Status RunKeysTop(Console& console, const KeysTopFlags& flags) {
     }
   }
   PrintUsage(console, flags, table);
+  if (console.is_screen() && !flags.space && flags.live.empty())
+    Note(console, "these are writes; add --space to see which keys use the most space");
   return damage;
 }
 

@@ -52,6 +52,9 @@ int RunCheckConfig(Console& console, const CheckConfigFlags& flags) {
   }
   if (flags.prints) {
     console.verbatim() << shown;
+    if (console.is_screen() && !shown.empty()) {
+      console.verbatim() << "# Omitted keys have their defaults: etcd-warden help configuration\n";
+    }
     return is_ok ? kSuccess : kUsage;
   }
   if (report.is_usable) {

@@ -125,7 +125,8 @@ int RunSnapshotDiff(Console& console, const SnapshotDiffFlags& flags) {
   if (flags.after.empty() && !flags.read.has_target()) {
     return Fail(console, kUsage,
                 {Code::kInvalidArgument,
-                 "two snapshots are required, or one snapshot with --at-revision or --at-time"});
+                 "two snapshots are required, or one snapshot with --at-revision or --at-time",
+                 "specify the older one first, as in `snapshot diff BACKUP-ID latest`"});
   }
   CommandEnv command(console);
   auto before = flags.read.OpenState(flags.before, command, {});
@@ -133,6 +134,8 @@ int RunSnapshotDiff(Console& console, const SnapshotDiffFlags& flags) {
   auto after = flags.read.OpenState(flags.after.empty() ? flags.before : flags.after, command,
                                     {.with_target = false});
   if (!after.ok()) return FailOnFlags(console, after.error());
+  if (console.is_screen())
+    Note(console, "showing the changes from " + before->Name() + " to " + after->Name());
   const Format format = flags.format.format();
   DiffSummary summary;
   std::optional<KeyPrinter> printer;
