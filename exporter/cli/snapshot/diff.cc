@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -121,6 +122,14 @@ class KeyPrinter {
   std::string_view separator_ = "\n";
 };
 
+// The name of a whole backup lacks its revision, which the manifest has.
+std::string NameWithRevision(const history::State& state) {
+  const auto& manifest = state.point.location.manifest;
+  const bool is_whole = state.revision == std::numeric_limits<std::int64_t>::max();
+  if (!is_whole || !manifest || !manifest->revision) return state.Name();
+  return "revision " + std::to_string(*manifest->revision) + " of " + state.Name();
+}
+
 int RunSnapshotDiff(Console& console, const SnapshotDiffFlags& flags) {
   if (flags.after.empty() && !flags.read.has_target()) {
     return Fail(console, kUsage,
@@ -135,7 +144,8 @@ int RunSnapshotDiff(Console& console, const SnapshotDiffFlags& flags) {
                                     {.with_target = false});
   if (!after.ok()) return FailOnFlags(console, after.error());
   if (console.is_screen())
-    Note(console, "showing the changes from " + before->Name() + " to " + after->Name());
+    Note(console, "showing the changes from " + NameWithRevision(*before) + " to " +
+                      NameWithRevision(*after));
   const Format format = flags.format.format();
   DiffSummary summary;
   std::optional<KeyPrinter> printer;
