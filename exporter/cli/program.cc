@@ -174,7 +174,6 @@ Set up
   init         Generate the configuration and systemd unit
   serve        Run the exporter and scheduled backups
   doctor       Check the installation and certificates
-  check-config Validate or print the configuration
 Operate
   status       Show health, leader, database size and backups
   backup       Take, list and verify backups

@@ -165,8 +165,9 @@ const std::vector<Ban> kTextBans = {
      .example = R"(Note("run `etcd-warden " "status`");)",
      // Help texts, alert annotations and generated files.
      .homes = {"exporter/cli/cluster/endpoint.cc", "exporter/cli/program.cc",
-               "exporter/diagnosis/alert_table.cc", "exporter/doctor/snippets.cc",
-               "exporter/setup/config_text.cc", "exporter/setup/copies_plan.cc"}},
+               "exporter/cli/suggestions.cc", "exporter/diagnosis/alert_table.cc",
+               "exporter/doctor/snippets.cc", "exporter/setup/config_text.cc",
+               "exporter/setup/copies_plan.cc"}},
     {.what = "searching the command lines of processes (the daemon has a socket)",
      .pattern = R"(\bcmdline\b)",
      .example = R"(files.ReadAll(process / "cmdline");)",

@@ -28,6 +28,7 @@ TEST_F(BackupListScreen, ShowsAnUploadAsPendingUntilItIsDone) {
 }
 
 TEST_F(BackupListScreen, PromisesNoBackupWithoutADaemon) {
+  Store(1);
   config_ = dir_.Write("warden.yaml",
                        "clusters: [{name: prod, endpoints: ['http://127.0.0.1:1'], "
                        "backup: {directory: backups, schedules: [{every: 1h}]}}]\n");
