@@ -29,7 +29,7 @@ std::vector<const backup::Manifest*> BackupsOn(const Chain& chain, std::int64_t 
   for (const backup::Manifest& backup : backups) {
     if (!CanBeBase(backup) || eras.At(backup.cluster_id, backup.created) != era) continue;
     const std::int64_t revision = *backup.revision;
-    // An earlier backup with a later revision is of the history before a restore.
+    // An older backup with a higher revision belongs to the timeline before a restore.
     const bool is_ahead = revision > chain.after + 1 && backup.created + kTimeDoubtMax < begun;
     if (revision >= chain.lowest_base() && revision <= newest && !is_ahead)
       found.push_back(&backup);
@@ -42,7 +42,7 @@ std::vector<const backup::Manifest*> BackupsOn(const Chain& chain, std::int64_t 
 
 std::optional<WallTime> FirstTimeAfter(const backup::Manifest& backup, const Period& period) {
   if (*backup.revision <= period.first_revision) return period.from;
-  // Outside of these times, the date of the backup is that of another clock.
+  // If the backup's date lies outside the period, it came from a different clock.
   const bool is_within = *backup.revision <= period.last_revision &&
                          backup.created + kTimeDoubtMax >= period.from &&
                          backup.created <= period.to;
@@ -72,23 +72,23 @@ Status AddToDigest(const ReadableFile& file, const std::stop_token& stop, Sha256
   return {Code::kCancelled, "cancelled"};
 }
 
-Result<Base> OpenBase(Files& files, const Files::Path& catalogue, const backup::Manifest& listed,
+Result<Base> OpenBase(Files& files, const Files::Path& backup_dir, const backup::Manifest& listed,
                       const DigestKeys& keys, const std::stop_token& stop,
                       const snapshot::Verification* known) {
-  const auto damaged = [&](const Status& fault) {
-    if (fault.Is(snapshot::kOffloadedBackup)) return fault;
-    if (fault.code() != Code::kNotFound && fault.code() != Code::kDataLoss) return fault;
-    return fault.WithCode(Code::kDataLoss).WithContext("backup " + listed.id + " is damaged");
+  const auto damaged = [&](const Status& error) {
+    if (error.Is(snapshot::kOffloadedBackup)) return error;
+    if (error.code() != Code::kNotFound && error.code() != Code::kDataLoss) return error;
+    return error.WithCode(Code::kDataLoss).WithContext("backup " + listed.id + " is damaged");
   };
-  const Result<backup::Manifest> whole = backup::Complete(files, catalogue, listed);
-  if (!whole.ok()) return damaged(whole.error().WithCode(Code::kDataLoss));
-  const backup::Manifest& backup = *whole;
-  const auto proof = backup::ProveStored(files, catalogue, backup.id, keys);
-  if (!proof.ok()) return damaged(proof.error());
-  if (*proof == backup::ManifestProof::kForged) {
+  const Result<backup::Manifest> complete = backup::Complete(files, backup_dir, listed);
+  if (!complete.ok()) return damaged(complete.error().WithCode(Code::kDataLoss));
+  const backup::Manifest& backup = *complete;
+  const auto signature = backup::ProveStored(files, backup_dir, backup.id, keys);
+  if (!signature.ok()) return damaged(signature.error());
+  if (*signature == backup::ManifestProof::kForged) {
     return backup::ForgedManifest(backup.id).WithCode(Code::kUnauthenticated);
   }
-  Result<OpenSnapshot> snapshot = OpenSnapshotFile(files, catalogue / backup.file);
+  Result<OpenSnapshot> snapshot = OpenSnapshotFile(files, backup_dir / backup.file);
   if (!snapshot.ok()) return damaged(snapshot.error());
   WARDEN_ASSIGN_OR_RETURN(const FileState state, snapshot->file->State());
   if (known == nullptr || known->state != state || known->sha256 != backup.sha256) {
@@ -96,7 +96,7 @@ Result<Base> OpenBase(Files& files, const Files::Path& catalogue, const backup::
     if (!checked.ok()) return damaged(checked);
   }
   return Base{.manifest = backup,
-              .proof = *proof,
+              .proof = *signature,
               .snapshot = std::make_shared<const OpenSnapshot>(*std::move(snapshot))};
 }
 

@@ -46,7 +46,7 @@ struct Base {
 // Verifies the manifest's signature and the file's SHA-256. Returns kDataLoss if the file is
 // damaged or missing, and kUnauthenticated if the signature is wrong. Hashing is skipped if `known`
 // shows that the same file has already been verified.
-Result<Base> OpenBase(Files& files, const Files::Path& catalogue, const backup::Manifest& backup,
+Result<Base> OpenBase(Files& files, const Files::Path& backup_dir, const backup::Manifest& backup,
                       const DigestKeys& keys, const std::stop_token& stop,
                       const snapshot::Verification* known = nullptr);
 

@@ -5,12 +5,12 @@
 namespace warden::archive {
 namespace {
 
-// The records of two writers that both run reach the destination at different times.
+// Two concurrent writers upload their records at different times, up to this far apart.
 constexpr Seconds kRecordDelay{120};
 constexpr Seconds kFirstBackupLead{60};
 constexpr Seconds kOverlapMin{5};
 
-// The chains that continue one chain.
+// A chain and all of its successors.
 struct ChainLine {
   std::set<std::string> chains;
   WallTime last_seen{};
@@ -44,16 +44,17 @@ std::vector<CloneBranch> FindCloneBranches(const ArchiveListing& listing,
                                            const std::set<std::string>& own,
                                            const Eras::SegmentReader& read) {
   std::vector<CloneBranch> branches;
-  std::set<std::string> left_out;
+  std::set<std::string> branch_chains;
   for (auto later = listing.chains.begin(); later != listing.chains.end(); ++later) {
-    if (own.contains(later->id) || left_out.contains(later->id) || later->writer.empty()) continue;
-    ChainLine line = FollowLine(listing, *later, left_out);
-    std::set<std::string> others = left_out;
+    if (own.contains(later->id) || branch_chains.contains(later->id) || later->writer.empty())
+      continue;
+    ChainLine line = FollowLine(listing, *later, branch_chains);
+    std::set<std::string> others = branch_chains;
     others.insert(line.chains.begin(), line.chains.end());
     const bool is_branch = std::any_of(listing.chains.begin(), later, [&](const Chain& earlier) {
       if (earlier.cluster_id != later->cluster_id || others.contains(earlier.id)) return false;
       const ChainLine original = FollowLine(listing, earlier, others);
-      // A machine that was set back continues the earlier chain too, but only afterwards.
+      // A host that was rolled back also continues the earlier chain, but never concurrently.
       const auto ran_alongside = [&](const Chain& chain) {
         return original.chains.contains(chain.id) &&
                mvcc::RanDuring(chain.lifetime(), {later->begun(), line.last_seen}, kOverlapMin);
@@ -63,7 +64,7 @@ std::vector<CloneBranch> FindCloneBranches(const ArchiveListing& listing,
              HasOtherHistory(listing, read, earlier, *later);
     });
     if (!is_branch) continue;
-    left_out = std::move(others);
+    branch_chains = std::move(others);
     branches.push_back({.cluster_id = later->cluster_id,
                         .shared_revision = later->follows.empty() ? 0 : later->lowest_base(),
                         .from = later->begun(),

@@ -52,8 +52,8 @@ Result<Chain> ReadChain(const std::string& id, const ParsedJson& record) {
   if (FindField(record, "periods") != nullptr) return chain;
   chain.periods = {AssumePeriod(chain)};
   // Records without periods come from older versions, so these phrases must keep their wording.
-  for (const char* words : {"went back to revision", "is not what it was", "now has the id"}) {
-    chain.is_abandoned = chain.is_abandoned || chain.ended.find(words) != std::string::npos;
+  for (const char* phrase : {"went back to revision", "is not what it was", "now has the id"}) {
+    chain.is_abandoned = chain.is_abandoned || chain.ended.find(phrase) != std::string::npos;
   }
   return chain;
 }

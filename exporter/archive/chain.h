@@ -38,14 +38,14 @@ struct Chain {
   std::string fetched_from = {};     // the destination it was read from; empty if written locally
   std::vector<Period> periods = {};  // the oldest first; the last one ends at `covered`
   bool is_abandoned = false;         // it ended because the cluster's history diverged
-  std::int64_t quota_bytes = 0;      // of the cluster; 0: unknown
+  std::int64_t quota_bytes = 0;      // the cluster's backend quota; 0 if unknown
 
   // The first revision predates the chain, and only links it to a backup or an earlier chain. It is
   // never replayed, because old etcd versions omit the deletions at a compacted revision.
   bool begins_with_link = false;
 
   std::string writer = {};   // the writing process; empty if there was no destination
-  std::string follows = {};  // the chain whose last revision is the link; empty: none
+  std::string follows = {};  // the chain whose last revision is the link, if any
   // Set only with `follows`: the start time, before any of the clock steps in `periods`.
   std::optional<WallTime> began_at = {};
 

@@ -45,7 +45,7 @@ std::optional<ChainRecordName> ParseChainRecordName(const std::string& name) {
 
 std::string NewChainRecordName(const Chain& chain) {
   const auto time = std::chrono::floor<Milliseconds>(chain.covered.time_since_epoch()).count();
-  // A quarantine can come without a later revision or time, and its record must still be the last.
+  // A quarantine may change neither the revision nor the time, but its record must sort last.
   const std::string token = (chain.quarantined.empty() ? "0" : "f") + RandomToken().substr(1);
   return chain.id + "." + PadNumber(std::to_string(chain.covered_revision), 20) + "-" +
          PadNumber(std::to_string(time), 14) + "-" + token +

@@ -10,12 +10,12 @@
 namespace warden::archive {
 namespace {
 
-Files::Path RecordsDirectory(const Files::Path& catalogue, const std::string& destination) {
-  return catalogue / backup::kClaimsName / (destination + ".archive");
+Files::Path RecordsDirectory(const Files::Path& backup_dir, const std::string& destination) {
+  return backup_dir / backup::kClaimsName / (destination + ".archive");
 }
 
-Files::Path LegacyRecordsDirectory(const Files::Path& catalogue, const std::string& destination) {
-  return catalogue / backup::kCopiesName / destination / backup::kArchiveName;
+Files::Path LegacyRecordsDirectory(const Files::Path& backup_dir, const std::string& destination) {
+  return backup_dir / backup::kCopiesName / destination / backup::kArchiveName;
 }
 
 std::string HexSha256(std::string_view bytes) {
@@ -41,28 +41,28 @@ Status MoveLegacyRecords(Files& files, const Files::Path& from, const Files::Pat
 
 }  // namespace
 
-Result<UploadDigests> UploadDigests::Read(Files& files, const Files::Path& catalogue,
+Result<UploadDigests> UploadDigests::Read(Files& files, const Files::Path& backup_dir,
                                           const std::string& destination) {
-  UploadDigests records;
-  // In this order, a record that is being moved cannot be missed.
-  for (const Files::Path& directory :
-       {LegacyRecordsDirectory(catalogue, destination), RecordsDirectory(catalogue, destination)}) {
+  UploadDigests digests;
+  // Read the legacy directory first, so that a record that is being migrated is not missed.
+  for (const Files::Path& directory : {LegacyRecordsDirectory(backup_dir, destination),
+                                       RecordsDirectory(backup_dir, destination)}) {
     WARDEN_ASSIGN_OR_RETURN(const auto entries, IfPresent(files.ListNames(directory)));
-    records.directories_.push_back(directory);
+    digests.directories_.push_back(directory);
     if (!entries) continue;
     for (const DirectoryEntry& entry : *entries) {
       const std::size_t dot = entry.name.rfind('.');
       if (dot == std::string::npos) continue;
-      records.digests_.emplace(entry.name.substr(0, dot), entry.name.substr(dot + 1));
+      digests.digests_.emplace(entry.name.substr(0, dot), entry.name.substr(dot + 1));
     }
   }
-  return records;
+  return digests;
 }
 
-Status UploadDigests::Add(Files& files, const Files::Path& catalogue,
+Status UploadDigests::Add(Files& files, const Files::Path& backup_dir,
                           const std::string& destination, const std::string& segment,
                           std::string_view stored_bytes) {
-  const Files::Path directory = RecordsDirectory(catalogue, destination);
+  const Files::Path directory = RecordsDirectory(backup_dir, destination);
   WARDEN_RETURN_IF_ERROR(files.MakeDirectories(directory));
   const Status created =
       files.Create(directory / RecordName(segment, HexSha256(stored_bytes))).status();

@@ -22,10 +22,10 @@ namespace warden::archive {
 class UploadDigests {
  public:
   UploadDigests() = default;
-  static Result<UploadDigests> Read(Files& files, const Files::Path& catalogue,
+  static Result<UploadDigests> Read(Files& files, const Files::Path& backup_dir,
                                     const std::string& destination);
   // Does not fsync: losing a digest in a crash only leaves one copy unchecked.
-  static Status Add(Files& files, const Files::Path& catalogue, const std::string& destination,
+  static Status Add(Files& files, const Files::Path& backup_dir, const std::string& destination,
                     const std::string& segment, std::string_view stored_bytes);
 
   bool Has(const std::string& segment) const { return digests_.contains(segment); }

@@ -10,7 +10,7 @@
 namespace warden::archive {
 namespace {
 
-// Backups, and the consecutive revisions that follow the first of them.
+// A gapless sequence of revisions that starts at a base, with all the bases that it contains.
 struct Run {
   std::vector<const backup::Manifest*> bases;
   std::int64_t last = 0;
@@ -21,7 +21,7 @@ SegmentCondition ConditionOf(const SegmentFile& file, const ConditionLookup& con
   return conditions ? conditions(file) : SegmentCondition::kGood;
 }
 
-// The base from which the chain that this chain follows leads to its link; nullptr: there is none.
+// Returns a base of the preceding chain from which this chain's link can be reached, or nullptr.
 const backup::Manifest* FindInheritedBase(const ArchiveReader& archive, const Chain& chain,
                                           const std::map<std::string, Run>& last_runs) {
   const auto run = last_runs.find(chain.follows);
@@ -64,11 +64,11 @@ std::vector<Run> FindRuns(const ArchiveReader& archive, const Chain& chain,
   return runs;
 }
 
-// The last time before the newest revision of the run had arrived.
+// Returns the time just before the run's last revision arrived, if it is known.
 std::optional<WallTime> EndOf(const ArchiveReader& archive, const Run& run) {
   std::optional<WallTime> end;
   if (run.last_file == nullptr) return end;
-  // A copy is not downloaded for this. The backups then give an earlier time.
+  // This is not worth a download. Without a local segment, the bases give an earlier time.
   if (run.last_file->is_here) {
     if (const Result<Segment> segment = archive.Read(*run.last_file); segment.ok()) {
       segment->ForEach([&](const ArchivedRevision& revision) {
@@ -83,19 +83,19 @@ std::optional<WallTime> EndOf(const ArchiveReader& archive, const Run& run) {
   return end;
 }
 
-// Leaves out the times that the clock has also shown in another period.
+// Appends `range`, minus the times that also occur in another period because of a clock step.
 void AddUnambiguous(const ArchiveListing& listing, const Chain& chain, const Period& period,
                     Range range, std::vector<Range>& ranges) {
-  std::vector<std::pair<WallTime, WallTime>> twice;
+  std::vector<std::pair<WallTime, WallTime>> ambiguous;
   for (const Chain& other_chain : listing.chains) {
     for (const Period& other : other_chain.periods) {
       if (HaveAmbiguousTimes(chain, period, other_chain, other))
-        twice.emplace_back(other.from, other.to);
+        ambiguous.emplace_back(other.from, other.to);
       if (other.from > period.to) range.limit = std::min(range.limit, other.from - Milliseconds(1));
     }
   }
-  std::ranges::sort(twice);
-  for (const auto& [from, to] : twice) {
+  std::ranges::sort(ambiguous);
+  for (const auto& [from, to] : ambiguous) {
     if (from > range.from) {
       ranges.push_back(range);
       ranges.back().to = std::min(range.to, from - Milliseconds(1));
@@ -155,12 +155,12 @@ std::vector<Range> RangesOf(const ArchiveReader& archive, const Chain& chain, co
   return ranges;
 }
 
-// Without such a step, a chain that overlaps its predecessor is that of a clone.
+// Without a backward clock step, a chain that overlaps its predecessor comes from a clone.
 bool FollowsAfterStepBack(const Chain& chain, const Chain& earlier) {
   return chain.follows == earlier.id && chain.StepsBack() < Seconds(0);
 }
 
-// Lets the first range after a restart continue the last range before it, if no time is missing.
+// Merges the last range before a restart into the first range after it, if no time is missing.
 void JoinRanges(const Chain& chain, Range& range, std::vector<Range>& ranges) {
   const auto last = std::find_if(ranges.rbegin(), ranges.rend(),
                                  [&](const Range& each) { return each.chain == chain.follows; });
@@ -173,7 +173,7 @@ void JoinRanges(const Chain& chain, Range& range, std::vector<Range>& ranges) {
   ranges.erase(std::next(last).base());
 }
 
-// Says why the chain has no range after the revision.
+// Explains why the chain has no range after the revision.
 std::string DescribeEnd(const Chain& chain, const std::vector<Hole>& holes, std::int64_t revision) {
   const auto hole = std::ranges::find_if(
       holes, [&](const Hole& each) { return each.chain == chain.id && each.last > revision; });
@@ -185,7 +185,7 @@ std::string DescribeEnd(const Chain& chain, const std::vector<Hole>& holes, std:
 
 bool HaveAmbiguousTimes(const Chain& chain, const Period& period, const Chain& other_chain,
                         const Period& other) {
-  // Chains at a destination can be from several machines, which follow at the same time.
+  // Chains at a destination may come from several hosts that were archiving concurrently.
   const bool is_same_clock = chain.id == other_chain.id ||
                              FollowsAfterStepBack(chain, other_chain) ||
                              FollowsAfterStepBack(other_chain, chain) ||
@@ -214,10 +214,10 @@ std::optional<Hole> FindHoleAfter(const ArchiveReader& archive, const Era& era,
                                   std::int64_t revision) {
   std::optional<Hole> last;
   for (const Hole& hole : FindCoverage(archive, {}).holes) {
-    // The history of a chain without a record is unknown, so it may be the newest history.
+    // A chain without a record has an unknown timeline, so it may belong to this era.
     const Chain& chain = *archive.listing().Find(hole.chain);
-    const bool is_ours = chain.is_unreadable() || archive.eras().Of(chain) == era;
-    if (is_ours && hole.last > revision) last = hole;
+    const bool may_be_same_era = chain.is_unreadable() || archive.eras().Of(chain) == era;
+    if (may_be_same_era && hole.last > revision) last = hole;
   }
   return last;
 }

@@ -39,7 +39,7 @@ struct CopiedArchive {
   std::map<std::string, std::int64_t> until;  // the last uploaded revision of each chain
   std::size_t pending = 0;                    // complete segments that await upload
   std::optional<WallTime> last_success = {};
-  std::string error = {};   // of the last attempt; empty: it succeeded
+  std::string error = {};   // why the last attempt failed, if it did
   std::string remote = {};  // the destination's location; earlier releases left it empty
   // The newest time that can be restored from the destination alone; nullopt: none is known.
   std::optional<WallTime> covered = {};
@@ -92,21 +92,21 @@ struct CheckReport {
 // `store` must outlive the object.
 class ArchiveDestination {
  public:
-  ArchiveDestination(const ArchiveStore& store, Files::Path catalogue,
+  ArchiveDestination(const ArchiveStore& store, Files::Path backup_dir,
                      config::DestinationConfig destination, DigestKeys keys)
       : store_(store),
-        catalogue_(std::move(catalogue)),
+        backup_dir_(std::move(backup_dir)),
         destination_(std::move(destination)),
         keys_(std::move(keys)),
-        place_({.cluster = {}, .directory = catalogue_}, destination_, store.files()) {}
+        offsite_({.cluster = {}, .directory = backup_dir_}, destination_, store.files()) {}
 
-  offsite::Abilities abilities() const { return place_.abilities(); }
+  offsite::Abilities abilities() const { return offsite_.abilities(); }
 
   // Returns an empty state if the file is missing or unreadable, or if `remote` has changed.
   CopiedArchive LoadState() const;
   Status SaveState(const CopiedArchive& state) const;
 
-  UploadBatch NewBatch() const { return {store_, place_, keys_}; }
+  UploadBatch NewBatch() const { return {store_, offsite_, keys_}; }
   // Rebuilds `state.until` from the destination's listing, after the state file was lost.
   Status RecoverState(CopiedArchive& state, const Deadline& deadline) const;
   // Verifies, repairs and prunes the copies of this host's chains (segment_collection.h).
@@ -127,17 +127,17 @@ class ArchiveDestination {
  private:
   Status Upload(const Chain& chain, const Deadline& deadline) const;
   // The segments that retention has deleted locally, and the records that newer ones have replaced.
-  Result<offsite::Names> ListExpired(const CopiedArchive& state, const RemoteArchive& there) const;
-  Status CheckRecords(const CopiedArchive& state, const RemoteArchive& there,
+  Result<offsite::Names> ListExpired(const CopiedArchive& state, const RemoteArchive& remote) const;
+  Status CheckRecords(const CopiedArchive& state, const RemoteArchive& remote,
                       const Deadline& deadline, CheckReport& report) const;
   Status CheckBases(const ArchiveReader& archive, const CheckOptions& options,
                     const Deadline& deadline, CheckReport& report) const;
 
   const ArchiveStore& store_;
-  const Files::Path catalogue_;
+  const Files::Path backup_dir_;
   const config::DestinationConfig destination_;
   const DigestKeys keys_;
-  const offsite::Destination place_;
+  const offsite::Destination offsite_;
 };
 
 }  // namespace warden::archive

@@ -12,8 +12,8 @@
 namespace warden::archive {
 namespace {
 
-// The record as it was when the chain had only the revisions up to `last`.
-Chain CutRecord(Chain chain, std::int64_t last) {
+// Returns the chain's record as it was when `last` was its newest revision.
+Chain TruncateChainRecord(Chain chain, std::int64_t last) {
   std::erase_if(chain.periods, [&](const Period& period) { return period.first_revision > last; });
   if (chain.covered_revision <= last) return chain;
   if (!chain.periods.empty() && chain.periods.back().last_revision > last) {
@@ -25,8 +25,8 @@ Chain CutRecord(Chain chain, std::int64_t last) {
   return chain;
 }
 
-// Whether the destination has lost the record with the end of the chain.
-bool LacksEnd(const Chain& copy, const Chain& chain, const CopiedArchive& state) {
+// Whether the destination has lost the chain's final record.
+bool LacksFinalRecord(const Chain& copy, const Chain& chain, const CopiedArchive& state) {
   return state.finals.contains(chain.id) &&
          (copy.is_open() || (copy.quarantined.empty() && !chain.quarantined.empty()));
 }
@@ -52,25 +52,26 @@ std::vector<backup::Manifest> WithoutUnusableCopies(std::vector<backup::Manifest
 
 }  // namespace
 
-// Repairs the record of each chain of this machine, on either side.
-Status ArchiveDestination::CheckRecords(const CopiedArchive& state, const RemoteArchive& there,
+// Repairs the record of each of this host's chains, locally or at the destination.
+Status ArchiveDestination::CheckRecords(const CopiedArchive& state, const RemoteArchive& remote,
                                         const Deadline& deadline, CheckReport& report) const {
-  WARDEN_ASSIGN_OR_RETURN(const ArchiveReader here, ArchiveReader::Open(&store_, nullptr, keys_));
-  for (const Chain& chain : here.listing().chains) {
+  WARDEN_ASSIGN_OR_RETURN(const ArchiveReader local, ArchiveReader::Open(&store_, nullptr, keys_));
+  for (const Chain& chain : local.listing().chains) {
     const auto until = state.until.find(chain.id);
     if (chain.is_fetched() || until == state.until.end()) continue;
     const std::string name = backup::ManifestName(chain.id);
-    const bool is_good_there = there.AuthenticateChain(chain.id).ok();
-    if (chain.is_unreadable() && is_good_there) {
-      Chain record = *there.listing().Find(chain.id);
+    const bool is_remote_valid = remote.AuthenticateChain(chain.id).ok();
+    if (chain.is_unreadable() && is_remote_valid) {
+      Chain record = *remote.listing().Find(chain.id);
       record.fetched_from.clear();
       if (record.is_open()) record.ended = "the chain's metadata file was lost";
       WARDEN_RETURN_IF_ERROR(store_.Save(record));
       report.repairs.push_back(name + " was fetched again from " + destination_.name);
     } else if (!chain.is_unreadable() && !chain.periods.empty() &&
-               (!is_good_there || LacksEnd(*there.listing().Find(chain.id), chain, state))) {
-      WARDEN_RETURN_IF_ERROR(Upload(CutRecord(chain, until->second), deadline));
-      // Earlier versions copied no records.
+               (!is_remote_valid ||
+                LacksFinalRecord(*remote.listing().Find(chain.id), chain, state))) {
+      WARDEN_RETURN_IF_ERROR(Upload(TruncateChainRecord(chain, until->second), deadline));
+      // Earlier versions uploaded no records, so their absence is not reported as a repair.
       if (!state.remote.empty())
         report.repairs.push_back(name + " was copied again to " + destination_.name);
     }
@@ -78,10 +79,10 @@ Status ArchiveDestination::CheckRecords(const CopiedArchive& state, const Remote
   return {};
 }
 
-// The first backup of a range leads to all its states.
+// Checks only the first base of each range, because the whole range can be replayed from it.
 Status ArchiveDestination::CheckBases(const ArchiveReader& archive, const CheckOptions& options,
                                       const Deadline& deadline, CheckReport& report) const {
-  offsite::DestinationStore store(store_.files(), catalogue_, destination_.name);
+  offsite::DestinationStore store(store_.files(), backup_dir_, destination_.name);
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr summary,
                           store.summary().Read(backup::Freshness::kNames));
   WARDEN_ASSIGN_OR_RETURN(const offsite::Claims claims, store.ReadClaims());
@@ -98,13 +99,13 @@ Status ArchiveDestination::CheckBases(const ArchiveReader& archive, const CheckO
     Status checked = CheckCopyOfBase(copy, destination_, options.reads_bases, deadline);
     if (checked.ok()) continue;
     if (checked.code() != Code::kDataLoss) return checked;
-    const std::string fault =
+    const std::string problem =
         "the copy of backup " + copy.id + " at " + destination_.name + " " + checked.message();
-    const bool is_here = backup::ReadManifest(store_.files(), catalogue_, copy.id).ok();
-    if (is_here && store.Forget(copy.id).ok()) {
-      report.awaited.push_back(fault + "; the daemon or `backup copy` copies the backup again");
+    const bool is_local = backup::ReadManifest(store_.files(), backup_dir_, copy.id).ok();
+    if (is_local && store.Forget(copy.id).ok()) {
+      report.awaited.push_back(problem + "; the daemon or `backup copy` copies the backup again");
     } else {
-      report.faults.push_back(fault);
+      report.faults.push_back(problem);
     }
   }
   return {};
@@ -113,22 +114,22 @@ Status ArchiveDestination::CheckBases(const ArchiveReader& archive, const CheckO
 Result<CheckReport> ArchiveDestination::Check(CopiedArchive state, const CheckOptions& options,
                                               const Deadline& deadline) const {
   if (state.until.empty()) WARDEN_RETURN_IF_ERROR(RecoverState(state, deadline));
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<RemoteArchive> there,
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<RemoteArchive> remote,
                           OpenRemote(options.identity_file, deadline));
   CheckReport report;
-  // A full destination takes no record, but must still be pruned.
-  const Status recorded = CheckRecords(state, *there, deadline, report);
+  // A full destination rejects the records, but must still be pruned.
+  const Status recorded = CheckRecords(state, *remote, deadline, report);
   if (offsite::IsAboutDestination(recorded.code())) return recorded;
   WARDEN_ASSIGN_OR_RETURN(const ArchiveReader archive,
-                          ArchiveReader::Open(&store_, there.get(), keys_));
+                          ArchiveReader::Open(&store_, remote.get(), keys_));
   offsite::Names expired;
   if (options.prunes) {
-    WARDEN_ASSIGN_OR_RETURN(expired, ListExpired(state, *there));
+    WARDEN_ASSIGN_OR_RETURN(expired, ListExpired(state, *remote));
     WARDEN_ASSIGN_OR_RETURN(const offsite::Names abandoned,
-                            ListAbandonedFiles(store_.files(), catalogue_, state, *there));
+                            ListAbandonedFiles(store_.files(), backup_dir_, state, *remote));
     expired.insert(expired.end(), abandoned.begin(), abandoned.end());
   }
-  SegmentCollection segments({*this, archive, *there, state, options, expired, deadline, report});
+  SegmentCollection segments({*this, archive, *remote, state, options, expired, deadline, report});
   WARDEN_RETURN_IF_ERROR(offsite::Converge({&segments}, abilities()));
   WARDEN_RETURN_IF_ERROR(recorded);
   segments.FinishReport();

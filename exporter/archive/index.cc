@@ -22,7 +22,7 @@ Number NumberAt(std::string_view bytes, std::size_t offset) {
   return bbolt::Load<Number>(std::as_bytes(std::span(bytes)).subspan(offset).data());
 }
 
-std::string NameOfSegmentInIndex(const SegmentFile& file) {
+std::string IndexHeadPrefix(const SegmentFile& file) {
   std::string bytes(kIndexMagic);
   bbolt::AppendInteger(bytes, file.first);
   bbolt::AppendInteger(bytes, file.last);
@@ -73,7 +73,7 @@ SegmentTimes TimesOf(const Segment& segment) {
 
 Status WriteIndex(const ArchiveStore& store, const SegmentFile& file, const Segment& segment,
                   const DigestKeys& keys) {
-  std::string head = NameOfSegmentInIndex(file);
+  std::string head = IndexHeadPrefix(file);
   const SegmentTimes times = TimesOf(segment);
   for (const WallTime time : {times.first, times.last}) {
     bbolt::AppendInteger(head, std::int64_t{time.time_since_epoch().count()});
@@ -91,7 +91,7 @@ std::optional<SegmentTimes> ReadIndexTimes(const ArchiveStore& store, const Segm
   std::array<std::byte, kIndexHeadBytes> bytes{};
   const Result<std::size_t> count = opened.ok() ? (*opened)->ReadAt(0, bytes) : opened.error();
   const std::string_view head = AsText(bytes);
-  if (!count.ok() || *count < head.size() || !head.starts_with(NameOfSegmentInIndex(file))) {
+  if (!count.ok() || *count < head.size() || !head.starts_with(IndexHeadPrefix(file))) {
     return std::nullopt;
   }
   const auto time_at = [&](std::size_t from_end) {
@@ -109,10 +109,10 @@ Result<ChangedKeys> ReadIndexKeys(const ArchiveStore& store, const SegmentFile& 
   const std::string_view all = stored;
   if (all.size() < kIndexHeadBytes + kIndexDigestBytes) return damaged;
   const std::string_view packed = all.substr(kIndexHeadBytes + kIndexDigestBytes);
-  const bool is_proven =
+  const bool is_verified =
       keys.empty() || keys.Match(SignedIndexText(file, all.substr(0, kIndexHeadBytes), packed),
                                  stored.substr(kIndexHeadBytes, kIndexDigestBytes));
-  if (!is_proven || !all.starts_with(NameOfSegmentInIndex(file))) return damaged;
+  if (!is_verified || !all.starts_with(IndexHeadPrefix(file))) return damaged;
   WARDEN_ASSIGN_OR_RETURN(const std::string bytes, Uncompress(packed).WithContext(path.string()));
   ChangedKeys found;
   for (std::string_view rest = bytes; !rest.empty();) {

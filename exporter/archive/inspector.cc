@@ -11,27 +11,27 @@ namespace warden::archive {
 namespace {
 
 constexpr std::chrono::minutes kScrubSaveInterval{30};
-// A damaged file may have been repaired meanwhile. A backup takes long to read.
+// Damaged files are reread in case they were repaired. Backups are large, so they wait longer.
 constexpr Seconds kDamagedSegmentInterval{1};
 constexpr std::chrono::minutes kDamagedBackupInterval{5};
 
 }  // namespace
 
 DirectoryEntry Inspector::StatFile(const std::string& name) const {
-  const auto look_at = [&](const Files::Path& path) {
+  const auto stat_path = [&](const Files::Path& path) {
     return files_.Stat(path).IgnoreError("it is read after a restart").value_or(DirectoryEntry());
   };
-  if (!backup::IsId(name)) return look_at(catalogue_ / backup::kArchiveName / name);
+  if (!backup::IsId(name)) return stat_path(backup_dir_ / backup::kArchiveName / name);
   DirectoryEntry snapshot =
-      look_at(snapshot::FindStoredFile(files_, catalogue_ / backup::SnapshotName(name)));
+      stat_path(snapshot::FindStoredFile(files_, backup_dir_ / backup::SnapshotName(name)));
   if (snapshot.version != 0)
-    snapshot.version += look_at(catalogue_ / backup::ManifestName(name)).version;
+    snapshot.version += stat_path(backup_dir_ / backup::ManifestName(name)).version;
   return snapshot;
 }
 
 void Inspector::Restart(const std::string& keys) {
   scrub_ =
-      mode_ == Mode::kResume ? ScrubState::Load(ArchiveStore(files_, catalogue_)) : ScrubState();
+      mode_ == Mode::kResume ? ScrubState::Load(ArchiveStore(files_, backup_dir_)) : ScrubState();
   if (scrub_.keys != keys) scrub_ = {.keys = keys};
   std::erase_if(scrub_.files, [&](const auto& file) {
     return file.second.version == 0 || file.second.version != StatFile(file.first).version;
@@ -44,7 +44,7 @@ void Inspector::Restart(const std::string& keys) {
 void Inspector::SaveScrub() {
   saved_ = clock_.Steady();
   if (mode_ != Mode::kResume || !std::exchange(is_unsaved_, false)) return;
-  scrub_.Save(ArchiveStore(files_, catalogue_)).IgnoreError("the next start reads more files");
+  scrub_.Save(ArchiveStore(files_, backup_dir_)).IgnoreError("the next start reads more files");
 }
 
 bool Inspector::IsDue(const std::string& name) const {
@@ -64,8 +64,8 @@ void Inspector::Remember(const std::string& name, const Status& result) {
     damaged_.erase(name);
     return;
   }
-  const Seconds again = backup::IsId(name) ? kDamagedBackupInterval : kDamagedSegmentInterval;
-  damaged_[name] = {.due = clock_.Steady() + again, .fault = ToSingleLine(result.message())};
+  const Seconds retry_after = backup::IsId(name) ? kDamagedBackupInterval : kDamagedSegmentInterval;
+  damaged_[name] = {.due = clock_.Steady() + retry_after, .error = ToSingleLine(result.message())};
   // Save soon, or the file would count as intact after a crash.
   if (scrub_.files.erase(name) > 0) saved_ -= kScrubSaveInterval;
 }
@@ -82,14 +82,14 @@ std::optional<SegmentFacts> Inspector::FactsOf(const SegmentFile& file) const {
 }
 
 SegmentCondition Inspector::ConditionOf(const SegmentFile& file) const {
-  // The reader has just read an open segment.
+  // Open segments were already read when the ArchiveReader was opened.
   if (file.is_open || scrub_.files.contains(file.name)) return SegmentCondition::kGood;
   return damaged_.contains(file.name) ? SegmentCondition::kDamaged : SegmentCondition::kUnchecked;
 }
 
 bool Inspector::CheckBackup(const backup::Manifest& backup, const DigestKeys& keys,
                             const std::stop_token& stop) {
-  const Status opened = OpenBase(files_, catalogue_, backup, keys, stop).status();
+  const Status opened = OpenBase(files_, backup_dir_, backup, keys, stop).status();
   Remember(backup.id, opened);
   return opened.ok();
 }
@@ -145,7 +145,7 @@ Inspection Inspector::Inspect(const ArchiveReader& archive,
     });
   }
   for (const auto& [name, damage] : damaged_) {
-    if (backup::IsId(name)) inspection.damaged_backups.push_back(damage.fault);
+    if (backup::IsId(name)) inspection.damaged_backups.push_back(damage.error);
   }
   if (now - saved_ >= kScrubSaveInterval) SaveScrub();
   return inspection;

@@ -29,8 +29,8 @@ class Inspector {
   // The daemon resumes its earlier scrub, and commands read everything.
   enum class Mode { kReadAll, kResume };
   // `files` and `clock` must outlive the object.
-  Inspector(Files& files, const Clock& clock, Files::Path catalogue, Mode mode = Mode::kReadAll)
-      : files_(files), clock_(clock), catalogue_(std::move(catalogue)), mode_(mode) {}
+  Inspector(Files& files, const Clock& clock, Files::Path backup_dir, Mode mode = Mode::kReadAll)
+      : files_(files), clock_(clock), backup_dir_(std::move(backup_dir)), mode_(mode) {}
 
   // Reads the segments that are due, newest first, until the deadline. Those that have never been
   // read by then are counted as unchecked.
@@ -49,7 +49,7 @@ class Inspector {
  private:
   struct Damage {
     SteadyTime due{};
-    std::string fault;
+    std::string error;
   };
 
   void Restart(const std::string& keys);
@@ -61,7 +61,7 @@ class Inspector {
 
   Files& files_;
   const Clock& clock_;
-  const Files::Path catalogue_;
+  const Files::Path backup_dir_;
   const Mode mode_;
   ScrubState scrub_;           // the intact files
   std::set<std::string> due_;  // intact files that are to be read again

@@ -25,19 +25,19 @@ struct RestoredLeases {
 // Pass it the changes after a base in order, and the archived TTLs, then call Finish().
 class LeaseTracker {
  public:
-  explicit LeaseTracker(const std::vector<mvcc::Lease>& of_base);
+  explicit LeaseTracker(const std::vector<mvcc::Lease>& base_leases);
 
   void Apply(const ArchivedRecord& record);
-  void Learn(const std::vector<LeaseLife>& lives);
+  void Learn(const std::vector<LeaseLife>& ttls);
   // Returns the leases that are still attached to keys, and whose TTL has not been seen yet.
   std::set<std::int64_t> Unanswered() const;
   RestoredLeases Finish() const;
 
  private:
-  std::set<std::int64_t> of_base_;
-  std::set<std::int64_t> named_;
+  std::set<std::int64_t> base_leases_;
+  std::set<std::int64_t> referenced_;
   std::unordered_map<std::uint64_t, std::int64_t> by_key_;  // lease IDs by key hash
-  std::map<std::int64_t, std::int64_t> lives_;
+  std::map<std::int64_t, std::int64_t> ttls_;
 };
 
 }  // namespace warden::archive

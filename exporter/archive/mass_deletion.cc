@@ -19,7 +19,8 @@ namespace {
 constexpr int kUsualRepetitions = 3;
 constexpr std::chrono::hours kUsualWithin{24};
 
-// Few objects have no namespace, and each matters to the whole cluster.
+// Cluster-scoped resources have a lower threshold, because they have few objects and each one
+// affects the whole cluster.
 bool IsWipedOut(const deletions::DeletedResource& resource, std::uint64_t keys_min) {
   constexpr double kNearlyAll = 0.75;
   const std::uint64_t least = keys_min / (resource.has_namespaces ? 5 : 30);
@@ -37,8 +38,8 @@ bool IsLarge(const deletions::DeletionIncident& incident, std::uint64_t keys_min
 // Whether `earlier` is a precedent for the incident: it deleted at least half as many keys of a
 // shared resource, and they were not much younger. Old keys must also be in the same namespaces, so
 // that regular cleanups of CI namespaces never excuse deleting production.
-bool IsAlike(const deletions::DeletionIncident& earlier,
-             const deletions::DeletionIncident& incident) {
+bool IsPrecedent(const deletions::DeletionIncident& earlier,
+                 const deletions::DeletionIncident& incident) {
   const bool is_young = incident.MeanAgeWeight() < deletions::WeighAge(std::chrono::hours(6));
   const bool has_same_kinds = std::ranges::any_of(
       incident.resources, [&](const auto& each) { return earlier.resources.contains(each.first); });
@@ -47,35 +48,36 @@ bool IsAlike(const deletions::DeletionIncident& earlier,
          (is_young || earlier.namespaces == incident.namespaces);
 }
 
-// Neither retention nor making room may take the closest state that there is.
+// Pins the last backup before the incident, so that neither retention nor thinning deletes it.
 Status PinClosestBackup(const deletions::DeletionIncident& incident, Files& files,
-                        const Files::Path& catalogue) {
+                        const Files::Path& backup_dir) {
   WARDEN_ASSIGN_OR_RETURN(
       const backup::SummaryPtr summary,
-      backup::SummaryCache::Of(files, catalogue)->Read(backup::Freshness::kNames));
+      backup::SummaryCache::Of(files, backup_dir)->Read(backup::Freshness::kNames));
   const auto closest = std::ranges::find_if(summary->backups, [&](const backup::Brief& each) {
     return each.verified() && each.revision < incident.first_revision &&
            each.started <= incident.began;
   });
   if (closest == summary->backups.end()) return {};
-  backup::Hold hold =
+  backup::Hold pin =
       backup::Hold::Of(backup::PinKind::kNearDeletion, incident.began,
                        incident.began + kAssembledHold, "the exact state could not be assembled");
-  hold.incident = incident.id;
-  return backup::Pin(files, catalogue, closest->id, hold).status();
+  pin.incident = incident.id;
+  return backup::Pin(files, backup_dir, closest->id, pin).status();
 }
 
-// Returns nullopt for old manifests, which do not say.
-Result<std::optional<std::uint64_t>> CountKeys(Files& files, const Files::Path& catalogue,
+// Returns nullopt for old manifests, which have no key count.
+Result<std::optional<std::uint64_t>> CountKeys(Files& files, const Files::Path& backup_dir,
                                                const std::string& id) {
-  WARDEN_ASSIGN_OR_RETURN(const auto manifest, backup::ReadManifest(files, catalogue, id));
+  WARDEN_ASSIGN_OR_RETURN(const auto manifest, backup::ReadManifest(files, backup_dir, id));
   const Json::json_pointer live("/keys/live");
   const Json& contents = manifest.contents;
   const bool is_known = contents.contains(live) && contents[live].is_number_unsigned();
   return is_known ? std::optional(contents[live].get<std::uint64_t>()) : std::nullopt;
 }
 
-// Returns nullptr if a restore or a rollback lies between them, which is not a deletion.
+// Returns the snapshot that precedes `after`. Returns nullptr if a restore or a rollback lies
+// between them, because that is not a deletion.
 const backup::Brief* FindSnapshotBefore(const backup::Summary& summary,
                                         const backup::Brief& after) {
   const backup::Brief* before = nullptr;
@@ -86,7 +88,7 @@ const backup::Brief* FindSnapshotBefore(const backup::Summary& summary,
     if (is_same_cluster && each.revision == after.revision) continue;
     const bool leads_to_it = is_same_cluster && each.revision < after.revision;
     if (leads_to_it && (before == nullptr || each.revision > before->revision)) before = &each;
-    // Those with a later date were taken before the clock went back.
+    // Backups with a later date were taken before the clock went back, so keep searching past them.
     if (each.id < after.id) break;
   }
   return before;
@@ -102,7 +104,7 @@ std::vector<deletions::DeletionIncident> FindMassDeletions(
     const auto similar =
         std::ranges::count_if(incidents, [&](const deletions::DeletionIncident& other) {
           return other.began < each.began && each.began - other.began < kUsualWithin &&
-                 IsAlike(other, each);
+                 IsPrecedent(other, each);
         });
     if (similar < kUsualRepetitions) found.push_back(each);
   }
@@ -134,44 +136,44 @@ std::string DescribeForMetrics(const deletions::DeletionIncident& incident,
 }
 
 Result<std::string> KeepStateBefore(const deletions::DeletionIncident& incident,
-                                    const Files::Path& catalogue, const ArchiveReader& archive,
+                                    const Files::Path& backup_dir, const ArchiveReader& archive,
                                     const std::vector<backup::Manifest>& backups,
                                     const AssembleContext& context) {
   const auto open = [&](const backup::Manifest& backup) {
-    return OpenBase(context.env.files, catalogue, backup, context.keys, context.env.stop);
+    return OpenBase(context.env.files, backup_dir, backup, context.keys, context.env.stop);
   };
   const WallTime now = context.env.clock.Now();
   const Result<FoundMoment> found = FindMoment(
       {.archive = archive, .backups = backups, .open = open, .now = now, .stop = context.env.stop},
       {.revision = incident.first_revision - 1});
   if (!found.ok()) {
-    WARDEN_RETURN_IF_ERROR(PinClosestBackup(incident, context.env.files, catalogue));
+    WARDEN_RETURN_IF_ERROR(PinClosestBackup(incident, context.env.files, backup_dir));
     return found.error();
   }
   const FoundMoment& moment = *found;
   Result<backup::Manifest> kept = moment.base.manifest;
   if (moment.is_replayed()) {
-    const disk::HeavyJob job{catalogue, moment.base.manifest.size_bytes, disk::Urgency::kUrgent};
+    const disk::HeavyJob job{backup_dir, moment.base.manifest.size_bytes, disk::Urgency::kUrgent};
     kept = disk::RunHeavy(context.env.files, job, {SteadyTime::max(), context.env.stop},
-                          [&] { return AssembleBackup(catalogue, archive, moment, context); });
+                          [&] { return AssembleBackup(backup_dir, archive, moment, context); });
   }
   // A later backup has the state only in its history, so restoring it would not undo the deletion.
   const bool is_later = moment.revision < moment.position.revision;
   if (is_later || kept.status().code() == Code::kResourceExhausted) {
-    WARDEN_RETURN_IF_ERROR(PinClosestBackup(incident, context.env.files, catalogue));
+    WARDEN_RETURN_IF_ERROR(PinClosestBackup(incident, context.env.files, backup_dir));
   }
   WARDEN_RETURN_IF_ERROR(kept.status());
   // The status page shows the reason without a login, so it names no key.
-  backup::Hold hold =
+  backup::Hold pin =
       backup::Hold::Of(backup::PinKind::kMassDeletion, incident.began, now + kAssembledHold,
                        fmt::format("a mass deletion began after revision {}; incident {}",
                                    moment.revision, incident.id));
-  hold.incident = incident.id;
-  WARDEN_RETURN_IF_ERROR(backup::Pin(context.env.files, catalogue, kept->id, hold).status());
+  pin.incident = incident.id;
+  WARDEN_RETURN_IF_ERROR(backup::Pin(context.env.files, backup_dir, kept->id, pin).status());
   return kept->id;
 }
 
-Result<bool> PinBeforeDropInKeys(Files& files, const Files::Path& catalogue,
+Result<bool> PinBeforeDropInKeys(Files& files, const Files::Path& backup_dir,
                                  const backup::Summary& summary, const backup::Brief& after,
                                  const SeenChanges& seen, std::uint64_t keys_min) {
   const backup::Brief* before = FindSnapshotBefore(summary, after);
@@ -187,15 +189,17 @@ Result<bool> PinBeforeDropInKeys(Files& files, const Files::Path& catalogue,
            });
   });
   if (is_known) return false;
-  WARDEN_ASSIGN_OR_RETURN(const auto had, CountKeys(files, catalogue, before->id));
-  WARDEN_ASSIGN_OR_RETURN(const auto has, CountKeys(files, catalogue, after.id));
+  WARDEN_ASSIGN_OR_RETURN(const auto keys_before, CountKeys(files, backup_dir, before->id));
+  WARDEN_ASSIGN_OR_RETURN(const auto keys_after, CountKeys(files, backup_dir, after.id));
   // Without the events, turnover cannot be told from an accident, hence the higher threshold.
-  if (!had || !has || *has + std::max(keys_min, *had / 10) > *had) return false;
+  if (!keys_before || !keys_after ||
+      *keys_after + std::max(keys_min, *keys_before / 10) > *keys_before)
+    return false;
   const backup::Hold pin = backup::Hold::Of(
       backup::PinKind::kNearDeletion, after.started, after.started + kAssembledHold,
       fmt::format("the next backup has {} fewer keys, and the archive missed the changes",
-                  *had - *has));
-  WARDEN_RETURN_IF_ERROR(backup::Pin(files, catalogue, before->id, pin).status());
+                  *keys_before - *keys_after));
+  WARDEN_RETURN_IF_ERROR(backup::Pin(files, backup_dir, before->id, pin).status());
   return true;
 }
 
@@ -203,16 +207,16 @@ std::optional<MassDeletion> NewestMassDeletion(const std::vector<MassDeletion>& 
                                                const backup::Summary* backups) {
   std::optional<MassDeletion> newest;
   if (!noticed.empty()) newest = noticed.back();
-  // A manifest has whole milliseconds.
+  // Manifests store whole milliseconds.
   if (newest) newest->time = std::chrono::floor<Milliseconds>(newest->time);
   if (backups == nullptr) return newest;
   for (const backup::Brief& backup : backups->backups) {
-    for (const backup::Hold& hold : backup.holds) {
-      const bool is_exact = hold.kind == backup::PinKind::kMassDeletion;
-      if (!is_exact && hold.kind != backup::PinKind::kNearDeletion) continue;
+    for (const backup::Hold& pin : backup.holds) {
+      const bool is_exact = pin.kind == backup::PinKind::kMassDeletion;
+      if (!is_exact && pin.kind != backup::PinKind::kNearDeletion) continue;
       // Both kinds of pin can exist for one deletion.
-      if (newest && (is_exact ? hold.since < newest->time : hold.since <= newest->time)) continue;
-      newest = {.time = hold.since, .incident = hold.incident, .backup = is_exact ? backup.id : ""};
+      if (newest && (is_exact ? pin.since < newest->time : pin.since <= newest->time)) continue;
+      newest = {.time = pin.since, .incident = pin.incident, .backup = is_exact ? backup.id : ""};
     }
   }
   return newest;

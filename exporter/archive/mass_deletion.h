@@ -30,7 +30,7 @@ std::string DescribeForMetrics(const deletions::DeletionIncident& incident,
 // errors of FindMoment() and AssembleBackup(). If the state is unavailable or does not fit on disk,
 // it first pins the closest earlier backup.
 Result<std::string> KeepStateBefore(const deletions::DeletionIncident& incident,
-                                    const Files::Path& catalogue, const ArchiveReader& archive,
+                                    const Files::Path& backup_dir, const ArchiveReader& archive,
                                     const std::vector<backup::Manifest>& backups,
                                     const AssembleContext& context);
 
@@ -43,7 +43,7 @@ struct SeenChanges {
 // For changes that the archive has missed, as when it lacked space: compares the snapshot `after`
 // with the one before it, unless everything between them was seen. Pins the older one and returns
 // true if the number of keys has dropped by at least `keys_min` and by a tenth.
-Result<bool> PinBeforeDropInKeys(Files& files, const Files::Path& catalogue,
+Result<bool> PinBeforeDropInKeys(Files& files, const Files::Path& backup_dir,
                                  const backup::Summary& summary, const backup::Brief& after,
                                  const SeenChanges& seen, std::uint64_t keys_min);
 

@@ -9,8 +9,8 @@
 namespace warden::archive {
 namespace {
 
-// A reader needs a whole segment in memory. Where a day has few changes, a small segment keeps the
-// restore of an old moment as fast as that of a new moment.
+// A reader loads a whole segment into memory. The daily level has a lower size limit, so that
+// restoring an old point in time is as fast as restoring a recent one.
 struct MergeLevel {
   int factor = 1;
   std::uint64_t plain_bytes_max = 0;
@@ -18,7 +18,7 @@ struct MergeLevel {
 constexpr std::array<MergeLevel, 3> kMergeLevels = {{{.factor = 1, .plain_bytes_max = 16 << 20},
                                                      {.factor = 12, .plain_bytes_max = 16 << 20},
                                                      {.factor = 288, .plain_bytes_max = 4 << 20}}};
-// The merged file gets its name when it is whole.
+// The temporary name of a merged file until it is complete.
 constexpr const char* kMergingName = "merging";
 
 struct MergeGroup {
@@ -26,7 +26,7 @@ struct MergeGroup {
   SegmentFacts facts;  // of all files together
 };
 
-// Joins neighbours that are of the same finished span.
+// Joins adjacent groups that fall into the same time span, once that span is over.
 std::vector<MergeGroup> JoinGroups(std::vector<MergeGroup> groups, Seconds span,
                                    std::uint64_t plain_bytes_max, WallTime now) {
   const auto span_of = [&](WallTime time) { return time.time_since_epoch() / span; };
@@ -49,11 +49,12 @@ std::vector<MergeGroup> JoinGroups(std::vector<MergeGroup> groups, Seconds span,
   return joined;
 }
 
-// Returns each segment that can be merged as a group. Adds a merge for the parts that a crash left.
+// Returns one group per mergeable segment. Also adds a merge that deletes any parts left behind by
+// a crash.
 std::vector<MergeGroup> FindMergeable(const ArchiveListing& listing, const Chain& chain,
                                       const FactsOf& facts_of, bool can_sign,
                                       std::vector<Merge>& merges) {
-  // The recorder continues with the newest complete segment.
+  // The recorder resumes from the newest complete segment, so that one is not merged.
   const SegmentFile* newest = chain.is_open() ? listing.NewestCompleteOf(chain) : nullptr;
   std::vector<MergeGroup> groups;
   const SegmentFile* cover = nullptr;
@@ -86,7 +87,7 @@ Status WriteMerged(const ArchiveStore& store, const Merge& merge, const DigestKe
       return {Code::kDataLoss, file.name + " does not continue the segment before it"};
     }
   }
-  // A signature must not prove what the parts did not prove.
+  // Sign only if every part was signed, or a merge would authenticate unverified data.
   const DigestKeys signing = is_signed ? keys : DigestKeys();
   WARDEN_ASSIGN_OR_RETURN(const std::string bytes, Compress(merged->Finish(signing)));
   WARDEN_RETURN_IF_ERROR(WriteIndex(store, merge.merged, *merged, signing));

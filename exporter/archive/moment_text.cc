@@ -36,7 +36,7 @@ std::vector<KnownState> StatesOf(const Coverage& coverage,
   return states;
 }
 
-// The chain with which the newest abandoned history has ended; nullptr: there is none.
+// Returns the last chain of the most recently abandoned timeline, or nullptr.
 const Chain* FindAbandonedChain(const ArchiveReader& archive) {
   const std::vector<Chain>& chains = archive.listing().chains;
   const auto found = std::find_if(chains.rbegin(), chains.rend(), [&](const Chain& chain) {
@@ -86,27 +86,28 @@ Status ExplainMissingState(const MomentSources& sources, const Moment& moment,
       ": ";
   const auto next_gap = std::find_if(after, states.end(), [](auto& s) { return !s.gap.empty(); });
   const std::string& gap = after == states.end() || next_gap != after ? coverage.end : after->gap;
-  const bool tells_gap = code == Code::kNotFound && !gap.empty() &&
-                         (next_gap == after || next_gap == states.end()) && after != states.begin();
-  text += tells_gap ? gap : cause.cause();
+  const bool reports_gap = code == Code::kNotFound && !gap.empty() &&
+                           (next_gap == after || next_gap == states.end()) &&
+                           after != states.begin();
+  text += reports_gap ? gap : cause.cause();
   if (after != states.begin())
     text += "; the nearest earlier state is " + DescribeKnown(*(after - 1));
   if (after != states.end()) text += "; the nearest later state is " + DescribeKnown(*after);
-  Status explained = tells_gap ? Status(code, text) : cause.WithCause(text);
+  Status explained = reports_gap ? Status(code, text) : cause.WithCause(text);
   if (!states.empty())
     explained = explained.AndRemedy({"", {"backup ranges"}, " lists all states"});
   return explained.WithCode(code == Code::kNotFound && !coverage.holes.empty() ? Code::kDataLoss
                                                                                : code);
 }
 
-void RemarkOnTime(const RevisionAt& at, WallTime time, Findings& remarks) {
-  remarks.push_back({.severity = Severity::kNote,
-                     .subject = "time",
-                     .found = "at " + FormatTime(time) + ", the cluster was at revision " +
-                              std::to_string(at.revision)});
+void RemarkOnTime(const RevisionAt& at, WallTime time, Findings& notes) {
+  notes.push_back({.severity = Severity::kNote,
+                   .subject = "time",
+                   .found = "at " + FormatTime(time) + ", the cluster was at revision " +
+                            std::to_string(at.revision)});
   const Seconds steps(std::abs(at.later_clock_steps));
   if (steps <= kTimeDoubtMax) return;
-  remarks.push_back(
+  notes.push_back(
       RiskOf("time", "etcd-warden's clock was set " +
                          std::string(at.later_clock_steps > 0 ? "forward" : "back") + " by " +
                          Span(steps) + " after this time. If it was wrong before, this state is " +

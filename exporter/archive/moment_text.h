@@ -14,7 +14,7 @@ std::vector<KnownState> ListStates(const ArchiveReader& archive,
                                    const std::vector<backup::Manifest>& backups);
 
 // Notes which revision the time resolved to, and warns if the clock was stepped afterwards.
-void RemarkOnTime(const RevisionAt& at, WallTime time, Findings& remarks);
+void RemarkOnTime(const RevisionAt& at, WallTime time, Findings& notes);
 // Warns if the same revision also exists on another timeline.
 void RemarkOnOtherHistories(const MomentSources& sources, FoundMoment& found);
 // Notes how old "latest" is, and which later changes it lacks. `is_abandoned` means that the

@@ -6,9 +6,9 @@
 namespace warden::archive {
 namespace {
 
-// A smaller change of the wall clock is within the doubt about every time.
+// Smaller clock steps are within the uncertainty that every timestamp has anyway.
 constexpr Seconds kClockStepMin{2};
-// The file of a chain stays small: beyond this number, the two oldest periods become one.
+// Bounds the size of a chain's record. Beyond this number, the two oldest periods are joined.
 constexpr std::size_t kPeriodsMax = 500;
 constexpr std::size_t kWaitingPulsesMax = 1'000;
 
@@ -24,12 +24,12 @@ PeriodTracker::PeriodTracker(const Clock& clock, std::vector<Period> periods, st
       newest_(newest),
       offset_(OffsetOf(clock.Now(), clock.Steady())) {
   EndPeriod();
-  // While no process runs, only a step backwards can be told from a pause.
+  // Across a restart, only a backward clock step can be distinguished from downtime.
   if (!periods_.empty() && periods_.back().to - next_.from > kClockStepMin) {
     next_.clock_step = std::chrono::round<Seconds>(next_.from - periods_.back().to).count();
   } else if (!periods_.empty() && !periods_.back().is_inexact &&
              periods_.back().last_revision == newest) {
-    // A restart is a pause of the watch: the period ends only if a revision is late.
+    // A restart only pauses the watch, so the period continues unless a revision is late.
     is_open_ = true;
     confirmed_ = next_since_ - (next_.from - periods_.back().to);
   }

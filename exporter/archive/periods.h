@@ -82,13 +82,13 @@ class PeriodTracker {
   const Clock* clock_;
   std::vector<Period> periods_;
   std::size_t begun_ = 0;
-  bool is_open_ = false;  // the last period grows
+  bool is_open_ = false;  // whether the last period is still growing
   Period next_;           // how the next period begins
   SteadyTime next_since_{};
   std::int64_t newest_ = 0;
   std::deque<Pulse> pulses_;
   std::optional<SteadyTime> confirmed_;  // no revision above `newest_` existed at that time
-  Nanoseconds offset_{};                 // of the wall clock from the steady clock
+  Nanoseconds offset_{};                 // the wall clock minus the steady clock
 };
 
 }  // namespace warden::archive

@@ -10,11 +10,11 @@
 
 namespace warden::archive {
 
-// Makes one linearizable read per second, and posts the result to `board` (see periods.h).
-Nanoseconds AskForPulse(etcd::Watcher& watcher, const Clock& clock, StandingBoard& board,
+// Makes one linearizable read per second, and posts the result to `shared_status` (see periods.h).
+Nanoseconds AskForPulse(etcd::Watcher& watcher, const Clock& clock, StandingBoard& shared_status,
                         const std::stop_token& stop);
-// Looks up the TTLs of the leases that are queued on `board`.
-Nanoseconds AskForLeases(etcd::Watcher& watcher, const Clock& clock, StandingBoard& board,
+// Looks up the TTLs of the leases that are queued on `shared_status`.
+Nanoseconds AskForLeases(etcd::Watcher& watcher, const Clock& clock, StandingBoard& shared_status,
                          const std::stop_token& stop);
 
 }  // namespace warden::archive

@@ -70,7 +70,7 @@ Result<ArchiveReader> ArchiveReader::Open(const ArchiveStore* local, RemoteArchi
 
 Status ArchiveReader::ListLocal() {
   // One listing can miss a segment that is being completed. The records come from the first
-  // listing, so they name no revision that the segments lack.
+  // listing, so they refer to no revision that the segments lack.
   WARDEN_ASSIGN_OR_RETURN(listing_, local_->List());
   WARDEN_ASSIGN_OR_RETURN(const ArchiveListing again, local_->List());
   deleted_ = ReadDeleted(*local_);
@@ -109,26 +109,27 @@ Status ArchiveReader::AddRemote() {
     if (own == listing_.chains.end()) {
       listing_.chains.push_back(chain);
     } else if (own->is_fetched() || own->periods.empty()) {
-      *own = chain;  // the record here is a stand-in of an earlier version, or it is damaged
+      *own = chain;  // the local record is a legacy placeholder, or damaged
       local_chains_.erase(chain.id);
     } else if (chain.covered_revision > own->covered_revision &&
                remote_->AuthenticateChain(chain.id).ok()) {
-      // This machine was set back, and only the destination knows how far the chain had come.
+      // This host was rolled back, so only the destination knows how far the chain had reached.
       own->periods = chain.periods;
       own->covered = chain.covered;
       own->covered_revision = chain.covered_revision;
     }
   }
-  std::map<std::string, std::size_t> places;
-  for (const SegmentFile& file : listing_.segments) places.emplace(file.name, places.size());
+  std::map<std::string, std::size_t> index_by_name;
+  for (const SegmentFile& file : listing_.segments)
+    index_by_name.emplace(file.name, index_by_name.size());
   for (const SegmentFile& file : remote.segments) {
-    if (const auto own = places.find(file.name); own != places.end()) {
+    if (const auto own = index_by_name.find(file.name); own != index_by_name.end()) {
       listing_.segments[own->second].is_there = true;
       continue;
     }
     listing_.segments.push_back(file);
     if (listing_.Find(file.chain) != nullptr) continue;
-    // Earlier versions copied no records, so only a segment names the cluster.
+    // Earlier versions uploaded no records, so the cluster ID must be read from a segment.
     const Result<Segment> first = remote_->Read(file);
     if (!first.ok() && IsFaultOfFile(first.error())) continue;
     Chain chain{.id = file.chain,
@@ -147,7 +148,7 @@ Status ArchiveReader::AddRemote() {
 std::int64_t ArchiveReader::DeletedUntil(const Chain& chain) const {
   const auto own = listing_.SegmentsOf(chain);
   const std::int64_t before_first = own.empty() ? listing_.NewestOf(chain) : own.front().first - 1;
-  // Another machine has applied the retention, so its chain begins with the first file.
+  // Another host applies retention to a fetched chain, so it begins with its first file.
   if (chain.is_fetched()) return before_first;
   if (remote_ == nullptr) return DeletedHereUntil(chain);
   return std::clamp(before_first, deleted_.ExpiredUntil(chain.id), DeletedHereUntil(chain));
@@ -165,13 +166,14 @@ bool ArchiveReader::IsAdmitted(const Chain& chain) const {
 Status ArchiveReader::Admit(const Chain& chain) const {
   if (chain.is_fetched()) provenance_.fetched_from = chain.fetched_from;
   if (local_chains_.contains(chain.id)) return {};
-  const Result<backup::ManifestProof> proof = remote_->AuthenticateChain(chain.id);
-  if (proof.status().code() == Code::kNotFound) {
+  const Result<backup::ManifestProof> signature = remote_->AuthenticateChain(chain.id);
+  if (signature.status().code() == Code::kNotFound) {
     provenance_.lacks_record = true;
     return {};
   }
-  if (proof.ok() && *proof == backup::ManifestProof::kUnsigned) provenance_.is_unsigned = true;
-  return proof.status();
+  if (signature.ok() && *signature == backup::ManifestProof::kUnsigned)
+    provenance_.is_unsigned = true;
+  return signature.status();
 }
 
 Result<Segment> ArchiveReader::Read(const SegmentFile& file, Caching caching) const {
@@ -179,15 +181,15 @@ Result<Segment> ArchiveReader::Read(const SegmentFile& file, Caching caching) co
   const auto cached = std::ranges::find(cache_, file.name, &Cached::name);
   Cached read = cached != cache_.end() ? *cached : ReadUncached(file);
   Result<Segment>& segment = read.segment;
-  const bool is_worth_it = segment.ok() ? segment->size_bytes() >= kCachedBytesMin &&
-                                              segment->size_bytes() <= kCachedBytesMax
-                                        : segment.error().code() == Code::kDataLoss;
-  if (caching == Caching::kOn && cached == cache_.end() && is_worth_it && !file.is_open) {
+  const bool is_cacheable = segment.ok() ? segment->size_bytes() >= kCachedBytesMin &&
+                                               segment->size_bytes() <= kCachedBytesMax
+                                         : segment.error().code() == Code::kDataLoss;
+  if (caching == Caching::kOn && cached == cache_.end() && is_cacheable && !file.is_open) {
     if (cache_.size() == kCachedMax) cache_.pop_front();
     cache_.push_back(read);
   }
   if (read.was_fetched) provenance_.fetched_from = remote_->destination().name;
-  // An open segment has no signature yet. Only this machine has one, and signs it later.
+  // Open segments exist only on this host, and are signed when they are completed.
   if (segment.ok() && !file.is_open && segment->Prove(keys_) == backup::ManifestProof::kUnsigned) {
     provenance_.is_unsigned = true;
   }

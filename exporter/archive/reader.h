@@ -53,9 +53,10 @@ class ArchiveReader {
   const Provenance& provenance() const { return provenance_; }
   // Set if a remote chain is unusable because its cluster ID could not be determined.
   const Status& refusal() const { return refusal_; }
-  // The revision up to which the chain was deleted wherever this reader looks; 0: none, or unknown.
+  // The revision up to which the chain was deleted from all of this reader's sources. 0 if nothing
+  // was deleted, or if that is unknown.
   std::int64_t DeletedUntil(const Chain& chain) const;
-  // The same for the backup directory alone, which a cut can have shortened further.
+  // The same for the backup directory alone, where more may have been deleted to free space.
   std::int64_t DeletedHereUntil(const Chain& chain) const;
 
   // Tries the local file, then the destination. See ReadSigned() and RemoteArchive::Read() for

@@ -79,7 +79,7 @@ MissingObjects FindMissingObjects(const std::vector<RemoteFile>& wanted,
   return missing;
 }
 
-// A segment is not repacked, so it must already be what the new destination promises.
+// Segments are copied as they are, so their encryption must already match the new destination's.
 Status CheckEncryptionMatches(const std::vector<RemoteFile>& segments,
                               const config::DestinationConfig& from,
                               const config::DestinationConfig& to) {
@@ -167,8 +167,8 @@ Result<std::size_t> RelocateArchive(const offsite::CopySource& source,
   if (wanted.empty()) return std::size_t{0};
   offsite::Destination old(source, from, env.files);
   WARDEN_RETURN_IF_ERROR(old.Look(deadline));
-  WARDEN_ASSIGN_OR_RETURN(const offsite::ClusterIds strangers, old.FindStrangers());
-  if (!strangers.empty()) {
+  WARDEN_ASSIGN_OR_RETURN(const offsite::ClusterIds foreign_clusters, old.FindStrangers());
+  if (!foreign_clusters.empty()) {
     return Status(Code::kFailedPrecondition, from.name + " also has data of another cluster",
                   "keep it for the length of your recovery window");
   }

@@ -1,4 +1,4 @@
-// Moving to another destination: copies the archive as it is stored, so it needs no private key.
+// Copies the archive to another destination exactly as it is stored, so no private key is needed.
 #pragma once
 
 #include <cstddef>
@@ -8,7 +8,7 @@
 namespace warden::archive {
 
 // Copies the segments whose revisions `to` lacks, and then the records of the chains. Returns the
-// number of segments. Nothing changes at `from`, and a preview only counts. Run
+// number of segments. Nothing changes at `from`, and a dry run only counts. Run
 // offsite::RelocateCopies first, which checks that `to` belongs to this cluster.
 Result<std::size_t> RelocateArchive(const offsite::CopySource& source,
                                     const config::DestinationConfig& from,

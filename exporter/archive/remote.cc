@@ -13,7 +13,8 @@ namespace {
 
 constexpr std::uint64_t kCopyBytesMax = std::uint64_t{1} << 30;
 
-// A machine that was set back can have ended one of the newest chains too early.
+// The last folders of this many of the newest chains are always listed, because a host that was
+// rolled back may have recorded too early an end for one of them.
 constexpr std::ptrdiff_t kChainsListed = 3;
 
 }  // namespace
@@ -34,7 +35,7 @@ void RemoteArchive::AddSegment(const offsite::RemoteFile& file, const std::strin
   Result<SegmentFile> segment = ParseCopyName(file.name);
   if (!segment.ok() || segment->is_open || file.is_directory) return;
   const auto [known, is_new] = stored_.try_emplace(segment->name);
-  // A segment can be there in both forms after `age_recipients` has changed.
+  // After `age_recipients` has changed, a segment can exist both encrypted and unencrypted.
   if (is_new || file.name.ends_with(kEncryptedSuffix) == destination().encrypts()) {
     known->second = {.name = folder.empty() ? file.name : folder + "/" + file.name,
                      .size_bytes = file.size_bytes};
@@ -47,11 +48,11 @@ void RemoteArchive::AddSegment(const offsite::RemoteFile& file, const std::strin
 }
 
 Status RemoteArchive::ReadListing() {
-  const auto there =
+  const auto entries =
       offsite::MakeRclone(ArchiveAt(destination())).ListWithDirectories(options_.deadline);
-  if (!there.ok()) return there.error().code() == Code::kNotFound ? Status() : there.error();
+  if (!entries.ok()) return entries.error().code() == Code::kNotFound ? Status() : entries.error();
   std::vector<std::string> folders;
-  for (const offsite::RemoteFile& file : *there) {
+  for (const offsite::RemoteFile& file : *entries) {
     if (file.is_directory) folders.push_back(file.name);
     AddRecord(file, "");
     AddSegment(file, "");
@@ -74,13 +75,13 @@ Status RemoteArchive::ReadListing() {
 }
 
 void RemoteArchive::DropForeignChains() {
-  const auto is_stranger = [&](const Chain* chain) {
+  const auto is_foreign = [&](const Chain* chain) {
     return chain != nullptr && options_.strangers.contains(chain->cluster_id);
   };
   if (options_.strangers.empty()) return;
   std::erase_if(listing_.segments,
-                [&](const SegmentFile& file) { return is_stranger(listing_.Find(file.chain)); });
-  std::erase_if(listing_.chains, [&](const Chain& chain) { return is_stranger(&chain); });
+                [&](const SegmentFile& file) { return is_foreign(listing_.Find(file.chain)); });
+  std::erase_if(listing_.chains, [&](const Chain& chain) { return is_foreign(&chain); });
 }
 
 Result<bool> RemoteArchive::ListWanted() {
@@ -107,11 +108,11 @@ Result<bool> RemoteArchive::ListWanted() {
 }
 
 Result<SegmentFile> RemoteArchive::FindReplacement(const SegmentFile& part) {
-  // A listing for each of many lost segments would take hours.
+  // Listing the destination again for each of many lost segments would take hours.
   constexpr int kLaterListingsMax = 8;
   if (!newer_) newer_.emplace();
   for (bool has_listed = false;; has_listed = true) {
-    // The last segment is of the newest merge.
+    // Search backwards, because the last match comes from the newest merge.
     const auto found = std::find_if(newer_->rbegin(), newer_->rend(),
                                     [&](const SegmentFile& file) { return file.Covers(part); });
     if (found != newer_->rend()) return *found;
@@ -136,12 +137,13 @@ Status RemoteArchive::Remove(const std::set<std::string>& names, const Deadline&
 }
 
 Result<backup::ManifestProof> RemoteArchive::AuthenticateChain(const std::string& id) const {
-  const auto proof = chain_proofs_.find(id);
-  if (proof == chain_proofs_.end()) return Status(Code::kNotFound, "the chain has no record");
+  const auto signature = chain_signatures_.find(id);
+  if (signature == chain_signatures_.end())
+    return Status(Code::kNotFound, "the chain has no record");
   WARDEN_RETURN_IF_ERROR(
-      offsite::CheckOrigin({.description = "the record of chain " + id, .proof = proof->second},
+      offsite::CheckOrigin({.description = "the record of chain " + id, .proof = signature->second},
                            destination(), options_.fetch.unproven));
-  return proof->second;
+  return signature->second;
 }
 
 Status RemoteArchive::Prefetch(const std::vector<std::string>& names) {

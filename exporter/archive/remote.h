@@ -36,7 +36,7 @@ struct RemoteOptions {
   // List only the newest folders, and represent each other folder by a placeholder. Reading a
   // placeholder fails with kAborted; call ListWanted() and retry.
   bool lists_on_demand = false;
-  offsite::ClusterIds strangers = {};  // foreign clusters, whose chains are excluded
+  offsite::ClusterIds strangers = {};  // their chains are excluded
   disk::Request space = {};            // for downloads; the size is filled in later
 };
 
@@ -95,12 +95,12 @@ class RemoteArchive {
 
   struct ReadVersion {
     Chain chain;
-    backup::ManifestProof proof;
+    backup::ManifestProof signature;
   };
   // The records of one chain.
   struct RecordVersions {
     std::set<std::string> interim;
-    std::set<std::string> lasting;
+    std::set<std::string> permanent;
     std::set<std::string> trusted;
     std::vector<ReadVersion> read;
   };
@@ -121,7 +121,7 @@ class RemoteArchive {
   std::unique_ptr<TemporaryDirectory> directory_;
   ArchiveListing listing_;
   std::map<std::string, offsite::RemoteFile> stored_;  // by the name of the segment or record
-  std::map<std::string, backup::ManifestProof> chain_proofs_;
+  std::map<std::string, backup::ManifestProof> chain_signatures_;
   std::map<std::string, RecordVersions> records_;  // by chain
   std::set<std::string> read_;                     // records
   std::set<std::string> downloaded_;

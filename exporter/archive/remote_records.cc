@@ -12,8 +12,8 @@ namespace {
 
 using backup::ManifestProof;
 
-bool IsTrusted(ManifestProof proof) {
-  return proof == ManifestProof::kProven || proof == ManifestProof::kNoKey;
+bool IsTrusted(ManifestProof signature) {
+  return signature == ManifestProof::kProven || signature == ManifestProof::kNoKey;
 }
 
 }  // namespace
@@ -28,21 +28,21 @@ void RemoteArchive::AddRecord(const offsite::RemoteFile& file, const std::string
   stored_[file.name] = {.name = folder.empty() ? file.name : folder + "/" + file.name,
                         .size_bytes = file.size_bytes};
   RecordVersions& versions = records_[name->chain];
-  (name->is_interim ? versions.interim : versions.lasting).insert(file.name);
+  (name->is_interim ? versions.interim : versions.permanent).insert(file.name);
 }
 
 std::vector<std::string> RemoteArchive::ListRecords(const std::string& chain) const {
   const auto found = records_.find(chain);
   if (found == records_.end()) return {};
   std::vector<std::string> names(found->second.interim.rbegin(), found->second.interim.rend());
-  std::ranges::copy(found->second.lasting, std::back_inserter(names));
+  std::ranges::copy(found->second.permanent, std::back_inserter(names));
   return names;
 }
 
 Status RemoteArchive::ReadVersions(std::size_t interim_max) {
   std::vector<std::string> names;
   for (const auto& [id, versions] : records_) {
-    std::ranges::copy(versions.lasting, std::back_inserter(names));
+    std::ranges::copy(versions.permanent, std::back_inserter(names));
     std::size_t count = 0;
     for (auto name = versions.interim.rbegin();
          name != versions.interim.rend() && count++ < interim_max; ++name) {
@@ -52,7 +52,7 @@ Status RemoteArchive::ReadVersions(std::size_t interim_max) {
   }
   std::erase_if(names, [&](const std::string& name) { return !read_.insert(name).second; });
   if (Status fetched = Prefetch(names); !fetched.ok()) {
-    // If one record is archived, rclone still downloads the others.
+    // If one record is in cold storage, rclone still downloads the others.
     const Code code = fetched.code();
     if (directory_ == nullptr || offsite::IsAboutDestination(code) ||
         code == Code::kResourceExhausted)
@@ -64,9 +64,10 @@ Status RemoteArchive::ReadVersions(std::size_t interim_max) {
     const auto record = LoadRecord(files_, directory_->path() / stored_.at(name).name);
     Result<Chain> chain = record.ok() ? ReadChain(id, *record) : record.error();
     if (!chain.ok()) continue;
-    const ManifestProof proof = offsite::ProveSignedRecord("chain " + id, *record, options_.keys);
-    if (IsTrusted(proof)) records_[id].trusted.insert(name);
-    records_[id].read.push_back({*std::move(chain), proof});
+    const ManifestProof signature =
+        offsite::ProveSignedRecord("chain " + id, *record, options_.keys);
+    if (IsTrusted(signature)) records_[id].trusted.insert(name);
+    records_[id].read.push_back({*std::move(chain), signature});
   }
   return {};
 }
@@ -82,19 +83,19 @@ Status RemoteArchive::ReadChains() {
     if (versions.read.empty()) continue;
     const auto& best = *std::ranges::max_element(versions.read, {}, [](const ReadVersion& each) {
       const Chain& chain = each.chain;
-      return std::tuple(IsTrusted(each.proof), each.proof != ManifestProof::kForged,
+      return std::tuple(IsTrusted(each.signature), each.signature != ManifestProof::kForged,
                         chain.covered_revision, chain.covered, !chain.is_open(), chain.proven);
     });
     Chain chain = best.chain;
     for (const ReadVersion& other : versions.read) {
-      if (other.proof != best.proof) continue;
+      if (other.signature != best.signature) continue;
       if (chain.is_open()) chain.ended = other.chain.ended;
       if (other.chain.quarantined.empty() || !chain.quarantined.empty()) continue;
       chain.quarantined = other.chain.quarantined;
       chain.proven = other.chain.proven;
     }
     chain.fetched_from = destination().name;
-    chain_proofs_[id] = best.proof;
+    chain_signatures_[id] = best.signature;
     listing_.chains.push_back(std::move(chain));
   }
   return {};

@@ -31,27 +31,27 @@ std::optional<Cutoff> FindCutoff(const ArchiveListing& archive, Nanoseconds keep
   return std::nullopt;
 }
 
-// Whether the archive has a hold on the backup that lasts for a while yet.
-bool HasHold(const backup::Manifest& backup, WallTime until) {
-  return std::ranges::any_of(backup.holds, [&](const backup::Hold& hold) {
-    return hold.kind == backup::PinKind::kArchiveBase && hold.IsActive(until);
+// Whether the archive has a pin on the backup that is still active at `until`.
+bool IsPinnedAsBase(const backup::Manifest& backup, WallTime until) {
+  return std::ranges::any_of(backup.holds, [&](const backup::Hold& pin) {
+    return pin.kind == backup::PinKind::kArchiveBase && pin.IsActive(until);
   });
 }
 
-void PlanHolds(std::span<const backup::Manifest* const> backups, Seconds keep_within, WallTime now,
-               KeepPlan& plan) {
-  const backup::Manifest* held = nullptr;
+void PlanPins(std::span<const backup::Manifest* const> backups, Seconds keep_within, WallTime now,
+              KeepPlan& plan) {
+  const backup::Manifest* last_pinned = nullptr;
   for (const backup::Manifest* backup : backups) {
-    const bool is_needed = held == nullptr || HasArchiveHold(*backup) ||
-                           backup->created - held->created >= keep_within / 4;
+    const bool is_needed = last_pinned == nullptr || HasArchiveHold(*backup) ||
+                           backup->created - last_pinned->created >= keep_within / 4;
     if (!is_needed) continue;
-    // One that ends soon is renewed.
-    if (!HasHold(*backup, now + keep_within)) plan.hold.push_back(backup->id);
-    held = backup;
+    // A pin that expires soon is renewed.
+    if (!IsPinnedAsBase(*backup, now + keep_within)) plan.hold.push_back(backup->id);
+    last_pinned = backup;
   }
 }
 
-// The number of the backups that come before the last backup before the cutoff.
+// Counts the bases that are older than the one needed to restore the cutoff time.
 std::size_t CountOldBases(const std::vector<const backup::Manifest*>& bases, const Cutoff& cutoff) {
   std::size_t old = 0;
   for (std::size_t i = 0; i < bases.size(); ++i) {
@@ -77,7 +77,7 @@ const Chain* FindChainWithBase(const Chain& chain, const std::vector<backup::Man
 }  // namespace
 
 bool HasArchiveHold(const backup::Manifest& backup) {
-  return HasHold(backup, WallTime::min());
+  return IsPinnedAsBase(backup, WallTime::min());
 }
 
 bool MayRequestBase(const std::vector<backup::Manifest>& backups, bool is_restorable,
@@ -108,7 +108,7 @@ KeepPlan PlanKeeping(const std::vector<backup::Manifest>& backups, const Archive
       plan.old_segments.insert(plan.old_segments.end(), segments.begin(), segments.end());
     } else if (cutoff && cutoff->chain == &chain && !bases.empty()) {
       old = CountOldBases(bases, *cutoff);
-      // The recorder continues with the newest complete segment.
+      // The recorder resumes from the newest complete segment, so that one is kept.
       const SegmentFile* newest = archive.NewestCompleteOf(chain);
       for (const SegmentFile& segment : segments) {
         if (!segment.is_open && &segment != newest && segment.last <= *bases[old]->revision) {
@@ -118,9 +118,9 @@ KeepPlan PlanKeeping(const std::vector<backup::Manifest>& backups, const Archive
     }
     for (std::size_t i = 0; i < bases.size(); ++i) {
       if (i >= old) needed.push_back(bases[i]->id);
-      if (i < old && HasHold(*bases[i], now)) plan.release.push_back(bases[i]->id);
+      if (i < old && IsPinnedAsBase(*bases[i], now)) plan.release.push_back(bases[i]->id);
     }
-    if (chain.usable_until() > 0) PlanHolds(std::span(bases).subspan(old), keep_within, now, plan);
+    if (chain.usable_until() > 0) PlanPins(std::span(bases).subspan(old), keep_within, now, plan);
   }
   // Two chains can begin with the same backup.
   std::erase_if(plan.release,

@@ -87,7 +87,8 @@ bool SegmentCollection::IsSuspect(const SegmentFile& file) const {
 }
 
 // A part that this host did not upload may come from a clone, so its contents must agree. The
-// exception is a chain without a writer: 566283d kept no upload records, and nothing adds to it.
+// exception is a chain without a writer: it comes from a release that stored no upload digests, and
+// nothing appends to it.
 bool SegmentCollection::MayReplace(const SegmentFile& part) const {
   if (remote().HasRecord(part) || listing_.at(part.name) == ObjectState::kVerified) return true;
   return !remote().CanCheck(part) && context_.archive.listing().Find(part.chain)->writer.empty();

@@ -20,7 +20,7 @@ std::string ListMembers(const etcd::MemberList& members) {
   return ToSingleLine(Join(entries, ", "), 2048);
 }
 
-// A new cluster has the version 3.0 until all its members have answered.
+// A new cluster reports version 3.0 until all its members have responded, so that is ignored.
 std::string MinorOf(const std::string& version) {
   if (!VersionAtLeast(version, 3, 4)) return "";
   return version.substr(0, version.find('.', version.find('.') + 1));
@@ -45,9 +45,9 @@ ClusterSettings SettingsOf(const etcd::ClusterView& view) {
   ClusterSettings settings{
       .members = ListMembers(members), .version = {}, .has_auth = view.auth_enabled};
   // The cluster has the version of its oldest member.
-  const auto answers = etcd::StatusByMember(view);
-  if (members.empty() || answers.size() < members.size()) return settings;
-  for (const auto& [id, endpoint] : answers) {
+  const auto responses = etcd::StatusByMember(view);
+  if (members.empty() || responses.size() < members.size()) return settings;
+  for (const auto& [id, endpoint] : responses) {
     const std::string minor = MinorOf(endpoint->status.value->version);
     if (settings.version.empty() || minor < settings.version) settings.version = minor;
   }

@@ -9,7 +9,7 @@
 namespace warden::archive {
 namespace {
 
-// The record of an idle chain is uploaded this rarely.
+// The record of an idle chain is uploaded only this often.
 constexpr Seconds kRecordLagMax{300};
 
 // `later` does not start before `range`. Times alone could also overlap because of a wrong clock.
@@ -113,25 +113,27 @@ std::vector<SharedWindow> JoinWindows(std::vector<SharedWindow> windows) {
   return joined;
 }
 
-Result<offsite::Names> ListAbandonedFiles(Files& files, const Files::Path& catalogue,
-                                          const CopiedArchive& state, const RemoteArchive& there) {
+Result<offsite::Names> ListAbandonedFiles(Files& files, const Files::Path& backup_dir,
+                                          const CopiedArchive& state, const RemoteArchive& remote) {
   offsite::Names names;
-  if (!offsite::IsClusterWide(there.destination())) return names;
+  if (!offsite::IsClusterWide(remote.destination())) return names;
   WARDEN_ASSIGN_OR_RETURN(const auto hosts,
-                          offsite::HostTable::Load(files, catalogue, there.destination().name));
-  if (!hosts.archive_cutoff || !backup::CheckRetentionMayDelete(files, catalogue).ok()) {
+                          offsite::HostTable::Load(files, backup_dir, remote.destination().name));
+  if (!hosts.archive_cutoff || !backup::CheckRetentionMayDelete(files, backup_dir).ok()) {
     return names;
   }
-  for (const Chain& chain : there.listing().chains) {
+  for (const Chain& chain : remote.listing().chains) {
     const bool has_host = state.until.contains(chain.id) ||
                           hosts.own.record.chains.contains(chain.id) ||
                           hosts.FindOther(&offsite::HostRecord::chains, chain.id) != nullptr;
     const bool is_old = std::max(chain.covered, chain.id_time()) < *hosts.archive_cutoff;
-    if (has_host || !is_old || !there.AuthenticateChain(chain.id).ok()) continue;
-    const std::span<const SegmentFile> segments = there.listing().SegmentsOf(chain);
+    if (has_host || !is_old || !remote.AuthenticateChain(chain.id).ok()) continue;
+    const std::span<const SegmentFile> segments = remote.listing().SegmentsOf(chain);
     for (const SegmentFile& segment : segments) names.push_back(segment.name);
-    // The records go in a later check, because nothing would ever delete segments without one.
-    if (segments.empty()) std::ranges::copy(there.ListRecords(chain.id), std::back_inserter(names));
+    // The records are deleted by a later check, because segments without a record would never be
+    // deleted.
+    if (segments.empty())
+      std::ranges::copy(remote.ListRecords(chain.id), std::back_inserter(names));
   }
   return names;
 }

@@ -1,4 +1,4 @@
-// The archives of several hosts at one destination.
+// Combines the archives that several hosts upload to one destination.
 #pragma once
 
 #include <string>
@@ -15,14 +15,14 @@ bool JoinConcurrentRanges(const ArchiveListing& listing, Coverage& coverage);
 // Removes the gaps of one host's coverage that a range in `shared` spans. Pure.
 void DropCoveredGaps(const Coverage& shared, Coverage& local);
 
-// Empty unless several hosts have recorded at the same time.
+// Returns the combined windows, or none unless several hosts have recorded at the same time.
 std::vector<SharedWindow> FindSharedWindows(const ArchiveReader& archive,
                                             const std::vector<backup::Manifest>& copies);
 // Sorts the windows, and joins those that overlap. Pure.
 std::vector<SharedWindow> JoinWindows(std::vector<SharedWindow> windows);
 
-// With `scope: cluster`, the files of the chains whose host is gone (offsite/hosts.h).
-Result<offsite::Names> ListAbandonedFiles(Files& files, const Files::Path& catalogue,
-                                          const CopiedArchive& state, const RemoteArchive& there);
+// With `scope: cluster`, lists the files of the chains whose host is gone (offsite/hosts.h).
+Result<offsite::Names> ListAbandonedFiles(Files& files, const Files::Path& backup_dir,
+                                          const CopiedArchive& state, const RemoteArchive& remote);
 
 }  // namespace warden::archive

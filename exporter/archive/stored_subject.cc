@@ -28,10 +28,10 @@ Result<Kept> ReadKept(const config::BackupConfig& backup, const ArchiveStore& st
 
 Status CheckNewestChainIsLocal(const config::BackupConfig& backup, Files& files) {
   const ArchiveStore store(files, backup.directory);
-  const auto here = store.List().IgnoreError("the caller reads the archive next");
-  if (!backup.archive || !here) return {};
-  std::string newest = here->chains.empty() ? "" : here->chains.back().id;
-  if (!here->segments.empty()) newest = std::max(newest, here->segments.back().chain);
+  const auto local = store.List().IgnoreError("the caller reads the archive next");
+  if (!backup.archive || !local) return {};
+  std::string newest = local->chains.empty() ? "" : local->chains.back().id;
+  if (!local->segments.empty()) newest = std::max(newest, local->segments.back().chain);
   for (const config::DestinationConfig& destination : backup.destinations) {
     const auto until =
         ArchiveDestination(store, backup.directory, destination, {}).LoadState().until;

@@ -11,8 +11,9 @@
 namespace warden::archive {
 namespace {
 
-// Earlier versions marked every revision as late that was written before a watch began.
-constexpr Seconds kLegacyAwayMax{5};
+// Earlier versions marked every revision from before the start of a watch as late, so an
+// interruption of up to this length is tolerated in their periods.
+constexpr Seconds kLegacyOutageMax{5};
 constexpr int kUnreadableMax = 20;
 
 // A period that contains the time, or the last period of a chain before the time.
@@ -29,7 +30,7 @@ struct Candidate {
   }
 };
 
-// The revisions on both sides of the time, as far as they were found.
+// The closest revisions found so far before and after the requested time.
 struct Boundary {
   std::int64_t before = 0;
   WallTime before_time{};
@@ -41,7 +42,7 @@ struct Boundary {
   std::int64_t next_backup = std::numeric_limits<std::int64_t>::max();
 };
 
-// The candidates that contain the time, or else those that precede it; the newest chain first.
+// Returns the periods that contain the time, or else those that precede it, newest chain first.
 std::vector<Candidate> FindCandidates(const ArchiveListing& listing, WallTime time) {
   std::vector<Candidate> found;
   for (auto chain = listing.chains.rbegin(); chain != listing.chains.rend(); ++chain) {
@@ -79,7 +80,7 @@ Status CheckUnambiguous(const std::vector<Candidate>& candidates) {
   return {};
 }
 
-// Moves the sides of the boundary to the revisions of the segment.
+// Narrows the boundary with the revisions in this segment.
 void Narrow(const Segment& segment, std::int64_t highest, WallTime time, Boundary& boundary) {
   bool has_later = false;
   segment.ForEach([&](const ArchivedRevision& each) {
@@ -100,15 +101,15 @@ void Narrow(const Segment& segment, std::int64_t highest, WallTime time, Boundar
   });
 }
 
-// Guesses which segment has the time, without opening a segment: it is not after the next backup,
-// and indexes tell the times of merged segments. A wrong guess costs only a further read.
+// Guesses which segment contains the time, without opening any. It cannot start after the next
+// backup, and merged segments have their times in an index. A wrong guess only costs another read.
 std::size_t GuessSegment(const ArchiveReader& archive, const std::vector<const SegmentFile*>& files,
                          WallTime time, std::int64_t next_backup) {
   std::vector<std::size_t> likely;
-  const bool any_is_here = std::ranges::any_of(files, &SegmentFile::is_here);
+  const bool has_local = std::ranges::any_of(files, &SegmentFile::is_here);
   for (std::size_t i = 0; i < files.size(); ++i) {
     const bool is_early = files[i]->first - 1 <= next_backup;
-    if (is_early && (files[i]->is_here || !any_is_here)) likely.push_back(i);
+    if (is_early && (files[i]->is_here || !has_local)) likely.push_back(i);
   }
   if (likely.empty()) return files.size() / 2;
   std::size_t begin = 0;
@@ -133,11 +134,12 @@ Result<Boundary> Bisect(const ArchiveReader& archive, const Candidate& candidate
                                             archive, files, time, boundary.next_backup));
     const Result<Segment> segment = archive.Read(**middle);
     if (!segment.ok()) {
-      // A bad segment matters only if it has the time.
+      // An unreadable segment matters only if it contains the time.
       const Code code = segment.error().code();
-      const bool is_local = IsFaultOfFile(segment.error()) || code == Code::kUnauthenticated ||
-                            code == Code::kFailedPrecondition;
-      if (!is_local || ++unreadable == kUnreadableMax) return segment.error();
+      const bool affects_only_segment = IsFaultOfFile(segment.error()) ||
+                                        code == Code::kUnauthenticated ||
+                                        code == Code::kFailedPrecondition;
+      if (!affects_only_segment || ++unreadable == kUnreadableMax) return segment.error();
       boundary.unreadable = segment.error();
     } else {
       Narrow(*segment, candidate.highest(), time, boundary);
@@ -150,7 +152,8 @@ Result<Boundary> Bisect(const ArchiveReader& archive, const Candidate& candidate
   return boundary;
 }
 
-// Needs no segment: takes the begin of the period, or a backup before the time.
+// Returns a lower bound without reading a segment: the start of the period, or the last backup
+// before the time.
 Boundary FindLowest(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
                     const Candidate& candidate, WallTime time) {
   const Period& period = *candidate.period;
@@ -182,7 +185,7 @@ Result<std::int64_t> SearchPeriod(const ArchiveReader& archive,
   const Period& period = *candidate.period;
   const bool is_certain =
       found.late_until == 0 || (candidate.contains && !period.is_inexact) ||
-      (period.is_inexact && found.after_time - found.before_time <= kLegacyAwayMax);
+      (period.is_inexact && found.after_time - found.before_time <= kLegacyOutageMax);
   if (is_certain) return found.before;
   const bool has_next = !candidate.contains && candidate.next != nullptr;
   return Status(Code::kFailedPrecondition,

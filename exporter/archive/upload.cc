@@ -41,7 +41,7 @@ Result<std::string> EncryptSegment(std::string_view plain, const offsite::PackOp
 bool UploadBatch::is_full() const {
   // On a nearly full disk, a large batch would fail every time.
   if (bytes_ > 0 && !store_.CheckSpace(disk::Purpose::kUpkeep, 2 * bytes_).ok()) return true;
-  // A slow line must finish a batch within its time limit.
+  // Even on a slow link, a batch must finish within its time limit.
   const std::uint64_t rate = destination_.config().bandwidth_limit;
   return paths_.size() >= kUploadBatchFiles ||
          bytes_ >= (rate == 0 ? kUploadBatchBytes : std::min(kUploadBatchBytes, 60 * rate));

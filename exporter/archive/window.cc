@@ -54,8 +54,8 @@ class CutPlanner {
 
   void AddCut(const Chain& at, const backup::Manifest* base) {
     WindowCut cut;
-    std::set<std::string> useless;
-    std::set<std::string> useful;  // two chains can share a base
+    std::set<std::string> unneeded;
+    std::set<std::string> needed;  // two chains can share a base
     for (const Chain& chain : archive_.chains) {
       std::int64_t dropped = 0;
       if (&chain == &at) {
@@ -65,20 +65,20 @@ class CutPlanner {
       }
       for (const backup::Manifest* each : BasesOf(chain)) {
         const bool is_given_up = base == nullptr && !chain.is_fetched();
-        (*each->revision < dropped || is_given_up ? useless : useful).insert(each->id);
+        (*each->revision < dropped || is_given_up ? unneeded : needed).insert(each->id);
       }
     }
     // The last cut releases every base. An archive that has stopped for lack of space has no more
     // segments to drop, and its pins would block the next backup forever.
     bool releases_pin = false;
     for (const backup::Manifest& each : backups_) {
-      if (base != nullptr || !HasArchiveHold(each) || useful.contains(each.id)) continue;
-      useless.insert(each.id);
+      if (base != nullptr || !HasArchiveHold(each) || needed.contains(each.id)) continue;
+      unneeded.insert(each.id);
       releases_pin = true;
     }
     const bool is_needed = releases_pin || (base == nullptr && !cuts_.empty());
     if (cut.plan.old_segments.empty() && cut.plan.old_chains.empty() && !is_needed) return;
-    std::ranges::set_difference(useless, useful, std::back_inserter(cut.plan.release));
+    std::ranges::set_difference(unneeded, needed, std::back_inserter(cut.plan.release));
     cut.summary.released = cut.plan.release;
     if (base != nullptr) {
       cut.summary.base = base->id;

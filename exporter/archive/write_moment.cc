@@ -39,7 +39,7 @@ std::vector<datadir::BucketEntry> EntriesOf(const FoundMoment& moment, PastOfKey
       entries.push_back(MetaEntry(name, datadir::RevisionKey(moment.revision)));
     }
   }
-  // A cluster gets it with its first write, which may be one of the archive.
+  // A database has no consistent index before its first write, which may be an archived one.
   if (!moment.base.snapshot->keys->contents().consistent_index) {
     entries.push_back(MetaEntry("consistent_index",
                                 datadir::BigEndian64(moment.base.manifest.raft_index_before)));

@@ -43,7 +43,7 @@ class ArchiveCopiesTest : public ::testing::Test, protected FilesOnDisk, protect
     SegmentCopier copier({{.clock = real_clock_, .log = log_},
                           "prod",
                           catalogue_,
-                          board_,
+                          status_,
                           [&] { return keys_; },
                           [] {}},
                          store_, destination_);
@@ -52,52 +52,53 @@ class ArchiveCopiesTest : public ::testing::Test, protected FilesOnDisk, protect
   }
   Deadline InAMinute() const { return {.at = real_clock_.Steady() + Seconds(60)}; }
   CheckReport Check() const {
-    const ArchiveDestination there(store_, catalogue_, destination_, keys_);
-    const Result<CheckReport> report = there.Check(there.LoadState(), {}, InAMinute());
+    const ArchiveDestination destination(store_, catalogue_, destination_, keys_);
+    const Result<CheckReport> report = destination.Check(destination.LoadState(), {}, InAMinute());
     EXPECT_TRUE(report.ok()) << report.status().message();
     return report.ok() ? *report : CheckReport();
   }
-  // As a new machine, which has only the backup.
-  Result<std::int64_t> RestoreFromThere(std::int64_t revision, offsite::Unproven unproven) {
-    WARDEN_ASSIGN_OR_RETURN(const auto there,
+  // Restores as a new host would, which has only the backup.
+  Result<std::int64_t> RestoreFromRemote(std::int64_t revision, offsite::Unproven unproven) {
+    WARDEN_ASSIGN_OR_RETURN(const auto remote,
                             RemoteArchive::Open(files_, {.destination = destination_,
                                                          .keys = keys_,
                                                          .fetch = {.unproven = unproven},
                                                          .scratch = dir_ / "scratch",
                                                          .deadline = InAMinute()}));
-    WARDEN_ASSIGN_OR_RETURN(const auto reader, ArchiveReader::Open(nullptr, there.get(), keys_));
+    WARDEN_ASSIGN_OR_RETURN(const auto reader, ArchiveReader::Open(nullptr, remote.get(), keys_));
     WARDEN_ASSIGN_OR_RETURN(const FoundMoment found, Find(reader, {.revision = revision}));
     return found.revision;
   }
-  Result<std::int64_t> RestoreFromThere() { return RestoreFromThere(history_.last(), {}); }
+  Result<std::int64_t> RestoreFromRemote() { return RestoreFromRemote(history_.last(), {}); }
   // Merges all segments but the newest.
-  SegmentFile MergeHere() {
+  SegmentFile MergeLocally() {
     clock_.Advance(std::chrono::hours(48));
     EXPECT_TRUE(MergeAll(store_).ok());
     EXPECT_EQ(store_.List()->segments.size(), 2U);
     return store_.List()->segments[0];
   }
   Status ReplaceParts() const {
-    const ArchiveDestination there(store_, catalogue_, destination_, keys_);
-    return there
-        .Check(there.LoadState(), {.suspects = std::vector<Hole>(), .merges = true}, InAMinute())
+    const ArchiveDestination destination(store_, catalogue_, destination_, keys_);
+    return destination
+        .Check(destination.LoadState(), {.suspects = std::vector<Hole>(), .merges = true},
+               InAMinute())
         .status();
   }
-  std::unique_ptr<RemoteArchive> OpenThere(bool lists_on_demand) {
+  std::unique_ptr<RemoteArchive> OpenRemote(bool lists_on_demand) {
     return *RemoteArchive::Open(files_, {.destination = destination_,
                                          .keys = keys_,
                                          .scratch = dir_ / "scratch",
                                          .deadline = InAMinute(),
                                          .lists_on_demand = lists_on_demand});
   }
-  Files::Path Here(std::size_t i) const { return store_.directory() / segments_[i].name; }
-  Files::Path There(std::size_t i) const {
+  Files::Path LocalPath(std::size_t i) const { return store_.directory() / segments_[i].name; }
+  Files::Path RemotePath(std::size_t i) const {
     return Files::Path(destination_.remote) / "archive" / segments_[i].name;
   }
 
   SystemClock real_clock_;
   testing::RecordingLogger log_;
-  StandingBoard board_;
+  StandingBoard status_;
   config::DestinationConfig destination_;
   testing::History history_{3};
   backup::Manifest base_;
@@ -107,22 +108,22 @@ class ArchiveCopiesTest : public ::testing::Test, protected FilesOnDisk, protect
 TEST_F(ArchiveCopiesTest, ANewRemoteGetsEverything) {
   MoveTo("other");
   Copy();
-  EXPECT_EQ(*RestoreFromThere(), history_.last());
+  EXPECT_EQ(*RestoreFromRemote(), history_.last());
 }
 
 TEST_F(ArchiveCopiesTest, LosingTheCacheUploadsOnlyWhatIsMissing) {
-  const auto written = std::filesystem::last_write_time(There(0));
-  std::filesystem::remove(There(segments_.size() - 1));
+  const auto written = std::filesystem::last_write_time(RemotePath(0));
+  std::filesystem::remove(RemotePath(segments_.size() - 1));
   std::filesystem::remove_all(catalogue_ / backup::kCopiesName);
   Copy();
-  EXPECT_EQ(std::filesystem::last_write_time(There(0)), written);
-  EXPECT_EQ(*RestoreFromThere(), history_.last());
+  EXPECT_EQ(std::filesystem::last_write_time(RemotePath(0)), written);
+  EXPECT_EQ(*RestoreFromRemote(), history_.last());
 
-  MergeHere();
+  MergeLocally();
   std::filesystem::remove_all(catalogue_ / backup::kCopiesName);
   ASSERT_EQ(ReplaceParts().message(), "");
-  EXPECT_EQ(OpenThere(false)->listing().segments.size(), 2U);
-  EXPECT_EQ(*RestoreFromThere(), history_.last());
+  EXPECT_EQ(OpenRemote(false)->listing().segments.size(), 2U);
+  EXPECT_EQ(*RestoreFromRemote(), history_.last());
 }
 
 TEST_F(ArchiveCopiesTest, EncryptedCopiesAreCheckedAndMergedWithoutTheCacheOrAKey) {
@@ -130,21 +131,21 @@ TEST_F(ArchiveCopiesTest, EncryptedCopiesAreCheckedAndMergedWithoutTheCacheOrAKe
   MoveTo("encrypted");
   Copy();
   std::filesystem::remove_all(catalogue_ / backup::kCopiesName);
-  Damage(There(1).string() + ".age");
+  Damage(RemotePath(1).string() + ".age");
   const CheckReport report = Check();
   EXPECT_EQ(report.unchecked, 0U);
   EXPECT_EQ(report.repairs.size(), 1U);
 
-  MergeHere();
+  MergeLocally();
   ASSERT_EQ(ReplaceParts().message(), "");
-  EXPECT_EQ(OpenThere(false)->listing().segments.size(), 2U);
+  EXPECT_EQ(OpenRemote(false)->listing().segments.size(), 2U);
 }
 
 TEST_F(ArchiveCopiesTest, UploadRecordsOfEarlierVersionsAreMovedOutOfTheCache) {
   const Files::Path legacy = catalogue_ / "copies/far/archive";
   std::filesystem::rename(catalogue_ / "claims/far.archive", legacy);
   const auto records = UploadDigests::Read(files_, catalogue_, "far");
-  EXPECT_TRUE(records->Matches(segments_[0].name, *files_.ReadAll(There(0), 1 << 24)));
+  EXPECT_TRUE(records->Matches(segments_[0].name, *files_.ReadAll(RemotePath(0), 1 << 24)));
   const auto is_first = [&](const std::string& name) { return name == segments_[0].name; };
   ASSERT_TRUE(records->Remove(files_, is_first).ok());
   EXPECT_TRUE(std::filesystem::is_empty(legacy));
@@ -152,23 +153,23 @@ TEST_F(ArchiveCopiesTest, UploadRecordsOfEarlierVersionsAreMovedOutOfTheCache) {
   std::filesystem::remove_all(catalogue_ / backup::kCopiesName);
   const auto moved = UploadDigests::Read(files_, catalogue_, "far");
   EXPECT_FALSE(moved->Has(segments_[0].name));
-  EXPECT_TRUE(moved->Matches(segments_[1].name, *files_.ReadAll(There(1), 1 << 24)));
+  EXPECT_TRUE(moved->Matches(segments_[1].name, *files_.ReadAll(RemotePath(1), 1 << 24)));
 }
 
-TEST_F(ArchiveCopiesTest, AnArchivedChainRecordIsReportedAndDoesNotBlockTheOthers) {
+TEST_F(ArchiveCopiesTest, AChainRecordInColdStorageIsReportedAndDoesNotBlockTheOthers) {
   const std::string chain = segments_[0].chain;
   Chain older = *store_.Load(chain);
   older.id = backup::MakeId(clock_.Now() - std::chrono::hours(24), 1);
   dir_.Write("far/archive/" + NewChainRecordName(older), FormatChainCopy(older, keys_));
-  ASSERT_TRUE(OpenThere(false)->AuthenticateChain(older.id).ok());
+  ASSERT_TRUE(OpenRemote(false)->AuthenticateChain(older.id).ok());
 
   const offsite::FussyRclone rclone(older.id, "InvalidObjectState: status code: 403",
                                     offsite::FussyRclone::Batches::kSkipTheFile);
-  const auto there = OpenThere(false);
-  EXPECT_FALSE(there->unread_records().ok());
-  EXPECT_FALSE(there->AuthenticateChain(older.id).ok());
-  EXPECT_TRUE(there->AuthenticateChain(chain).ok());
-  EXPECT_EQ(*RestoreFromThere(), history_.last());
+  const auto remote = OpenRemote(false);
+  EXPECT_FALSE(remote->unread_records().ok());
+  EXPECT_FALSE(remote->AuthenticateChain(older.id).ok());
+  EXPECT_TRUE(remote->AuthenticateChain(chain).ok());
+  EXPECT_EQ(*RestoreFromRemote(), history_.last());
 }
 
 TEST_F(ArchiveCopiesTest, ARestartRereadsOnlyTheLocalFilesThatChanged) {
@@ -182,34 +183,37 @@ TEST_F(ArchiveCopiesTest, ARestartRereadsOnlyTheLocalFilesThatChanged) {
   };
   EXPECT_EQ(count_unread_at_start(), segments_.size());
   EXPECT_EQ(count_unread_at_start(), 0U);
-  Damage(Here(1));
+  Damage(LocalPath(1));
   EXPECT_EQ(count_unread_at_start(), 1U);
   keys_ = {};
   EXPECT_EQ(count_unread_at_start(), segments_.size());
 }
 
-TEST_F(ArchiveCopiesTest, DeletedSegmentsStayThereUntilANewerBackupIsCopied) {
+TEST_F(ArchiveCopiesTest, DeletedSegmentsStayAtTheDestinationUntilANewerBackupIsCopied) {
   offsite::DestinationStore copies(files_, catalogue_, destination_.name);
   const auto prune_with_copy_of = [&](backup::Manifest base) {
     base.stored =
         backup::StoredForm{base.file, "none", "none", base.size_bytes, base.sha256, "hash"};
     ASSERT_TRUE(copies.Record(base).ok());
     ASSERT_TRUE(backup::WriteManifest(files_, destination_.remote, base).ok());
-    const ArchiveDestination there(store_, catalogue_, destination_, keys_);
+    const ArchiveDestination destination(store_, catalogue_, destination_, keys_);
     ASSERT_TRUE(WriteAtomically(files_, Files::Path(destination_.remote) / base.file,
                                 *files_.ReadAll(catalogue_ / base.file, 1 << 24))
                     .ok());
-    ASSERT_EQ(there.Check(there.LoadState(), {.prunes = true}, InAMinute()).status().message(), "");
+    ASSERT_EQ(destination.Check(destination.LoadState(), {.prunes = true}, InAMinute())
+                  .status()
+                  .message(),
+              "");
   };
   ASSERT_TRUE(NoteDeleted(store_, segments_).ok());
   const ArchiveDestination without_records(store_, catalogue_, destination_, keys_);
   ASSERT_TRUE(
       without_records.Check(without_records.LoadState(), {.prunes = true}, InAMinute()).ok());
   prune_with_copy_of(base_);
-  EXPECT_TRUE(std::filesystem::exists(There(segments_.size() - 1)));
+  EXPECT_TRUE(std::filesystem::exists(RemotePath(segments_.size() - 1)));
   clock_.Advance(Seconds(60));
   prune_with_copy_of(AddBackup(history_, clock_.Now()));
-  EXPECT_FALSE(std::filesystem::exists(There(segments_.size() - 1)));
+  EXPECT_FALSE(std::filesystem::exists(RemotePath(segments_.size() - 1)));
 }
 
 TEST_F(ArchiveCopiesTest, ARecordFromBeforeTheFirstPulseIsNotCopied) {
@@ -217,7 +221,7 @@ TEST_F(ArchiveCopiesTest, ARecordFromBeforeTheFirstPulseIsNotCopied) {
   SegmentCopier copier({{.clock = real_clock_, .log = log_},
                         "prod",
                         catalogue_,
-                        board_,
+                        status_,
                         [&] { return keys_; },
                         [] {}},
                        store_, destination_);
@@ -230,28 +234,28 @@ TEST_F(ArchiveCopiesTest, ARecordFromBeforeTheFirstPulseIsNotCopied) {
   later.covered_revision += 1;  // this revision is still in the open segment
   for (const Chain& each : {first, later}) {
     ASSERT_TRUE(store_.Save(each).ok());
-    board_.SetRecorded({.chain = each.id, .covered = each.covered});
+    status_.SetRecorded({.chain = each.id, .covered = each.covered});
     ASSERT_TRUE(copier.Look({}).ok());
   }
-  EXPECT_TRUE(std::filesystem::exists(There(0)));
-  EXPECT_TRUE(OpenThere(false)->listing().chains.empty());
+  EXPECT_TRUE(std::filesystem::exists(RemotePath(0)));
+  EXPECT_TRUE(OpenRemote(false)->listing().chains.empty());
 }
 
 TEST_F(ArchiveCopiesTest, EachSideIsRepairedFromTheOther) {
-  Damage(There(0));
-  std::filesystem::remove(There(1));
-  Damage(Here(2));
-  EXPECT_FALSE(RestoreFromThere().ok());
+  Damage(RemotePath(0));
+  std::filesystem::remove(RemotePath(1));
+  Damage(LocalPath(2));
+  EXPECT_FALSE(RestoreFromRemote().ok());
   const CheckReport report = Check();
   EXPECT_EQ(report.repairs.size(), 3U);
   EXPECT_TRUE(report.faults.empty());
-  EXPECT_EQ(*RestoreFromThere(), history_.last());
+  EXPECT_EQ(*RestoreFromRemote(), history_.last());
   EXPECT_EQ(Find({})->revision, history_.last());
 }
 
 TEST_F(ArchiveCopiesTest, TheRecordOfAChainIsRepairedOnEitherSide) {
   const std::string name = backup::ManifestName(segments_[0].chain);
-  for (const auto& entry : std::filesystem::directory_iterator(There(0).parent_path())) {
+  for (const auto& entry : std::filesystem::directory_iterator(RemotePath(0).parent_path())) {
     if (entry.path().extension() == ".json") Damage(entry.path());
   }
   EXPECT_EQ(Check().repairs.size(), 1U);
@@ -262,39 +266,39 @@ TEST_F(ArchiveCopiesTest, TheRecordOfAChainIsRepairedOnEitherSide) {
 }
 
 TEST_F(ArchiveCopiesTest, ASegmentThatBothSidesLackIsAHole) {
-  Damage(Here(1));
-  std::filesystem::remove(There(1));
+  Damage(LocalPath(1));
+  std::filesystem::remove(RemotePath(1));
   EXPECT_EQ(Check().holes.at(0).first, segments_[1].first);
-  EXPECT_EQ(*RestoreFromThere(segments_[0].last, {}), segments_[0].last);
+  EXPECT_EQ(*RestoreFromRemote(segments_[0].last, {}), segments_[0].last);
 }
 
 TEST_F(ArchiveCopiesTest, AMergedSegmentReplacesItsPartsAlsoForAReaderThatHasListedThem) {
-  const SegmentFile merged = MergeHere();
+  const SegmentFile merged = MergeLocally();
   EXPECT_TRUE(Check().repairs.empty()) << "the parts are as good";
-  const std::unique_ptr<RemoteArchive> early = OpenThere(false);
+  const std::unique_ptr<RemoteArchive> early = OpenRemote(false);
   ASSERT_EQ(ReplaceParts().message(), "");
-  EXPECT_EQ(OpenThere(false)->listing().segments.size(), 2U);
-  EXPECT_EQ(*RestoreFromThere(), history_.last());
+  EXPECT_EQ(OpenRemote(false)->listing().segments.size(), 2U);
+  EXPECT_EQ(*RestoreFromRemote(), history_.last());
   EXPECT_EQ(early->Read(segments_[1])->last(), merged.last);
   EXPECT_TRUE(Check().repairs.empty());
 }
 
-TEST_F(ArchiveCopiesTest, ThePartsThereRepairADamagedMergedSegment) {
-  Damage(store_.directory() / MergeHere().name);
+TEST_F(ArchiveCopiesTest, RemotePartsRepairADamagedMergedSegment) {
+  Damage(store_.directory() / MergeLocally().name);
   ASSERT_TRUE(ReplaceParts().ok());
-  EXPECT_EQ(OpenThere(false)->listing().segments.size(), segments_.size());
+  EXPECT_EQ(OpenRemote(false)->listing().segments.size(), segments_.size());
   EXPECT_TRUE(Check().faults.empty());
   EXPECT_EQ(Find({})->revision, history_.last());
-  EXPECT_TRUE(store_.Read(MergeHere()).ok());
+  EXPECT_TRUE(store_.Read(MergeLocally()).ok());
 }
 
-TEST_F(ArchiveCopiesTest, AMergedSegmentRepairsItsPartsThere) {
-  const SegmentFile merged = MergeHere();
-  Damage(There(0));
+TEST_F(ArchiveCopiesTest, AMergedSegmentRepairsItsRemoteParts) {
+  const SegmentFile merged = MergeLocally();
+  Damage(RemotePath(0));
   EXPECT_TRUE(Check().faults.empty());
-  EXPECT_EQ(*RestoreFromThere(), history_.last());
-  // A part that both sides lack is a hole, although a file here has its name.
-  std::filesystem::remove(There(0).parent_path() / merged.name);
+  EXPECT_EQ(*RestoreFromRemote(), history_.last());
+  // A part that both sides lack is a hole, although a local file has its name.
+  std::filesystem::remove(RemotePath(0).parent_path() / merged.name);
   Damage(store_.directory() / merged.name);
   EXPECT_EQ(Check().holes.at(0).last, segments_[0].last);
 }
@@ -310,21 +314,21 @@ TEST_F(ArchiveCopiesTest, ADestinationThatIsPutOnlyHasAFolderForEachLaterDay) {
   for (const SegmentFile& each : segments_) {
     std::filesystem::rename(dir_ / each.name, store_.directory() / each.name);
     SegmentCopier copier(
-        {{.clock = days, .log = log_}, "prod", catalogue_, board_, [&] { return keys_; }, [] {}},
+        {{.clock = days, .log = log_}, "prod", catalogue_, status_, [&] { return keys_; }, [] {}},
         store_, destination_);
     ASSERT_EQ(copier.Look({}).message(), "");
     days.Advance(std::chrono::hours(25));
   }
-  EXPECT_FALSE(std::filesystem::exists(There(1)));
-  EXPECT_EQ(*RestoreFromThere(), history_.last());
-  const std::unique_ptr<RemoteArchive> there = OpenThere(true);
-  const SegmentFile folder = there->listing().segments[1];
+  EXPECT_FALSE(std::filesystem::exists(RemotePath(1)));
+  EXPECT_EQ(*RestoreFromRemote(), history_.last());
+  const std::unique_ptr<RemoteArchive> remote = OpenRemote(true);
+  const SegmentFile folder = remote->listing().segments[1];
   ASSERT_TRUE(folder.is_folder);
   EXPECT_EQ(folder.last, segments_[1].last);
-  EXPECT_EQ(there->Read(folder).status().code(), Code::kAborted);
-  EXPECT_TRUE(*there->ListWanted());
-  EXPECT_EQ(there->listing().segments[1].name, segments_[1].name);
-  EXPECT_FALSE(*there->ListWanted());
+  EXPECT_EQ(remote->Read(folder).status().code(), Code::kAborted);
+  EXPECT_TRUE(*remote->ListWanted());
+  EXPECT_EQ(remote->listing().segments[1].name, segments_[1].name);
+  EXPECT_FALSE(*remote->ListWanted());
 }
 
 TEST_F(ArchiveCopiesTest, AFolderThatBeginsWithAMergedSegmentFollowsTheEarlierFolders) {
@@ -344,18 +348,19 @@ TEST_F(ArchiveCopiesTest, AQuarantineReachesTheDestination) {
   chain.quarantined = "a backup has other data";
   ASSERT_TRUE(store_.Save(chain).ok());
   Copy();
-  EXPECT_TRUE(Mentions(RestoreFromThere().status().message(), "a backup has other data"));
+  EXPECT_TRUE(Mentions(RestoreFromRemote().status().message(), "a backup has other data"));
 }
 
 TEST_F(ArchiveCopiesTest, AWrongSignatureIsRefusedWithEveryFlag) {
   const auto sign_with = [&](const DigestKeys& keys) {
-    return WriteAtomically(files_, There(1), *Compress(store_.Read(segments_[1])->Finish(keys)));
+    return WriteAtomically(files_, RemotePath(1),
+                           *Compress(store_.Read(segments_[1])->Finish(keys)));
   };
   ASSERT_TRUE(sign_with({}).ok());
-  EXPECT_EQ(RestoreFromThere().status().code(), Code::kFailedPrecondition);
-  EXPECT_TRUE(RestoreFromThere(history_.last(), offsite::Unproven::kAccept).ok());
+  EXPECT_EQ(RestoreFromRemote().status().code(), Code::kFailedPrecondition);
+  EXPECT_TRUE(RestoreFromRemote(history_.last(), offsite::Unproven::kAccept).ok());
   ASSERT_TRUE(sign_with(*DigestKeys::Read(dir_.Write("other", "another key that is long\n"))).ok());
-  EXPECT_EQ(RestoreFromThere(history_.last(), offsite::Unproven::kAccept).status().code(),
+  EXPECT_EQ(RestoreFromRemote(history_.last(), offsite::Unproven::kAccept).status().code(),
             Code::kUnauthenticated);
 }
 

@@ -1,4 +1,4 @@
-// Histories without a common revision, as a new machine finds them at a destination.
+// Tests histories without a common revision, as a new host finds them at a destination.
 #include "exporter/archive/eras.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Tests the follower at the end of a watch. archive_faults_test.py has faults of real members.
+// Tests the follower at the end of a watch. archive_faults_test.py covers real member failures.
 #include "exporter/archive/follower.h"
 
 #include <map>
@@ -12,7 +12,8 @@ namespace {
 // Sends the history, and then ends or hangs.
 class ScriptedWatcher final : public etcd::Watcher {
  public:
-  ScriptedWatcher(testing::FakeClock& clock, StandingBoard& board) : clock_(clock), board_(board) {}
+  ScriptedWatcher(testing::FakeClock& clock, StandingBoard& status)
+      : clock_(clock), status_(status) {}
 
   class Stream final : public etcd::WatchStream {
    public:
@@ -27,7 +28,7 @@ class ScriptedWatcher final : public etcd::Watcher {
       if (status.ok() && script_.hangs) {
         testing::FakeClock& clock = script_.clock_;
         clock.Advance(Seconds(1));
-        script_.board_.AddPulse(kClusterId, {all.last(), clock.Now(), clock.Steady()});
+        script_.status_.AddPulse(kClusterId, {all.last(), clock.Now(), clock.Steady()});
         return std::nullopt;
       }
       if (status.ok()) status = visitor(MessageWith(all, from_, all.last()));
@@ -69,7 +70,7 @@ class ScriptedWatcher final : public etcd::Watcher {
 
  private:
   testing::FakeClock& clock_;
-  StandingBoard& board_;
+  StandingBoard& status_;
 };
 
 class FollowerTest : public ArchiveTest {
@@ -103,8 +104,8 @@ class FollowerTest : public ArchiveTest {
     EXPECT_EQ(last.last, watcher_.history.last());
   }
 
-  StandingBoard board_;
-  ScriptedWatcher watcher_{clock_, board_};
+  StandingBoard status_;
+  ScriptedWatcher watcher_{clock_, status_};
   testing::RecordingLogger log_;
   std::string broken_;
   ArchiveStore daemon_store_{files_, backup::kDirectory, config::DiskConfig()};
@@ -112,7 +113,7 @@ class FollowerTest : public ArchiveTest {
                       .cluster = "prod",
                       .find_members = [this](const Deadline&) { return ListMembers(); },
                       .watcher = watcher_,
-                      .board = board_},
+                      .board = status_},
                      daemon_store_,
                      {}};
 };
@@ -126,7 +127,7 @@ TEST_F(FollowerTest, PausesToLeaveDiskSpaceForEtcd) {
   const std::int64_t before = watcher_.history.last();
   files_.SetFreeBytes(300'000'000);
   Play(5);
-  EXPECT_EQ(board_.Get().recorded.received, before);
+  EXPECT_EQ(status_.Get().recorded.received, before);
   files_.SetFreeBytes(400'000'000);
   Play(5);
   ExpectAllInCompleteSegments();
@@ -142,13 +143,13 @@ TEST_F(FollowerTest, BatchesMessagesWithoutDelayingTheirSync) {
     const std::int64_t before = watcher_.history.last();
     watcher_.history.Play(1);
     const std::int64_t newest = watcher_.history.last();
-    const bool is_woken = newest > before && board_.Get().recorded.received == before;
+    const bool is_woken = newest > before && status_.Get().recorded.received == before;
     unsynced.emplace(newest, clock_.Steady());
     if (is_woken || clock_.Steady() >= next_round) {
       next_round = clock_.Steady() + follower_.Run({});
       ++rounds;
     }
-    unsynced.erase(unsynced.begin(), unsynced.upper_bound(board_.Get().recorded.revision));
+    unsynced.erase(unsynced.begin(), unsynced.upper_bound(status_.Get().recorded.revision));
     if (!unsynced.empty()) {
       ASSERT_LT(clock_.Steady() - unsynced.begin()->second, RecorderOptions().sync_time);
     }
@@ -170,7 +171,7 @@ TEST_F(FollowerTest, LeavesAHungMemberAndContinuesTheChain) {
   EXPECT_EQ(Chains().size(), 1U);
 }
 
-TEST_F(FollowerTest, WatchesOnlyMembersThatWork) {
+TEST_F(FollowerTest, WatchesOnlyHealthyMembers) {
   broken_ = "first";
   for (int i = 0; i < 3; ++i) {
     Play(0);
@@ -193,7 +194,7 @@ TEST_F(FollowerTest, ACompactionEndsTheChainButNotTheHistory) {
   EXPECT_FALSE(Chains().front().is_abandoned);
 }
 
-TEST_F(FollowerTest, AbandonsTheHistoryOfAClusterThatWentBack) {
+TEST_F(FollowerTest, AbandonsTheHistoryOfAClusterThatWasRolledBack) {
   watcher_.history = testing::History(1);
   Play(5);
   ASSERT_EQ(Chains().size(), 2U);
@@ -236,7 +237,7 @@ TEST_F(FollowerTest, OneCorruptMemberDoesNotEndTheHistory) {
   EXPECT_TRUE(Chains().front().is_open());
 }
 
-TEST_F(FollowerTest, AnIdleMemberOverrulesADissenter) {
+TEST_F(FollowerTest, AnIdleMemberOutvotesAnInconsistentOne) {
   watcher_.corrupt.Play(20);
   watcher_.corrupt_url = "first";
   Play(0);
@@ -246,7 +247,7 @@ TEST_F(FollowerTest, AnIdleMemberOverrulesADissenter) {
   EXPECT_FALSE(Chains().front().is_abandoned);
 }
 
-TEST_F(FollowerTest, TheOnlyHealthyMemberSpeaksForTheCluster) {
+TEST_F(FollowerTest, TrustsTheOnlyHealthyMember) {
   broken_ = "first";
   watcher_.history = testing::History(2);
   Play(20);

@@ -1,4 +1,4 @@
-// Which deletions belong together, when they began, and which are unusual.
+// Tests which deletions form one incident, when it began, and which incidents are unusual.
 #include <gtest/gtest.h>
 
 #include "exporter/archive/mass_deletion.h"
@@ -133,7 +133,7 @@ TEST_F(IncidentsTest, ARescueEndsTheIncidentOfANamespace) {
   EXPECT_EQ(Found(), (Texts{At(first, 1), At(second, 1)}));
 }
 
-TEST_F(IncidentsTest, OwnersAndDefinitionsHoldSlowDeletionsTogether) {
+TEST_F(IncidentsTest, OwnersAndCrdsGroupSlowDeletionsIntoOneIncident) {
   const std::string definition = "apiextensions.k8s.io/customresourcedefinitions/ws.example.com";
   Put(definition);
   Put("example.com/ws/a/w", ObjectOf("w"));
@@ -236,7 +236,7 @@ TEST_F(IncidentsTest, OneCommandIsOneIncidentAlthoughAnOperatorCreatesObjectsAga
   EXPECT_EQ(Found(), (Texts{At(first, 3), At(other, 1)}));
 }
 
-TEST_F(IncidentsTest, OldObjectsOfALivingOwnerAreRoutineOnlyWhenItHasReplacedThem) {
+TEST_F(IncidentsTest, OldObjectsOfALiveOwnerAreRoutineOnlyWhenItHasReplacedThem) {
   PutMany("example.com/certificates/shop/c", 120, OwnedBy("ingress"));
   Age();
   Delete("example.com/certificates/shop/c", 120);
@@ -256,7 +256,7 @@ TEST_F(IncidentsTest, AllObjectsOfAResourceAreAMassDeletion) {
   EXPECT_EQ(Alerts(), KeyCounts{49});
 }
 
-TEST_F(IncidentsTest, NamespacesOfBuildsBecomeUsualButExcuseNoOldNamespace) {
+TEST_F(IncidentsTest, RepeatedCiCleanupsAreIgnoredButDeletingAnOldNamespaceIsNot) {
   PutMany("configmaps/prod/c", 111);
   Age();
   for (const std::string space : {"a", "b", "c", "d"}) {
@@ -313,7 +313,7 @@ TEST(DescribeForMetrics, NamesOnlyResourcesAndTheNamedPrefixes) {
   EXPECT_EQ(DescribeForMetrics(incident, {}), "100 keys (70 in secrets, 30 elsewhere)");
 }
 
-TEST_F(IncidentsTest, AQueueIsNoMassDeletionButItsLossIs) {
+TEST_F(IncidentsTest, QueueTurnoverIsNotAMassDeletionButLosingTheQueueIs) {
   PutMany("/queue/", 2'000);
   Age();
   for (int i = 1'999; i >= 1'000; --i) {

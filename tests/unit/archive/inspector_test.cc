@@ -1,4 +1,4 @@
-// Coverage rests on files that were read.
+// Tests that recovery windows are based only on files that were actually read.
 #include "exporter/archive/inspector.h"
 
 #include "tests/unit/archive/recorded.h"
@@ -61,7 +61,7 @@ TEST_F(InspectorTest, FindsLaterDamageAtTheNextReading) {
   ExpectHoleInTheMiddle();
 }
 
-TEST_F(InspectorTest, OffersNothingBehindADamagedBackup) {
+TEST_F(InspectorTest, OffersNoWindowFromADamagedBase) {
   Damage(catalogue_ / base_.file);
   const Kept kept = Inspect();
   EXPECT_TRUE(kept.spans.empty());
@@ -79,13 +79,13 @@ TEST_F(InspectorTest, ALostRecordOfAChainIsAHole) {
   }
 }
 
-TEST_F(InspectorTest, AnEmptyOpenSegmentIsNoDamage) {
+TEST_F(InspectorTest, AnEmptyOpenSegmentIsNotDamaged) {
   ASSERT_TRUE(files_.Create(store_.OpenPath(middle_.chain, history_.last() + 1)).ok());
   EXPECT_TRUE(Inspect().holes.empty());
   EXPECT_EQ(Find({})->revision, history_.last());
 }
 
-TEST_F(InspectorTest, AQuarantineLeavesTheProvenPart) {
+TEST_F(InspectorTest, AQuarantineKeepsTheVerifiedPartRestorable) {
   Chain chain = *store_.Load(middle_.chain);
   chain.quarantined = "a backup has other data";
   chain.proven = middle_.last;

@@ -1,4 +1,4 @@
-// What a lack of local space may take from the archive, here and at a real directory destination.
+// Tests what low disk space may delete from the archive, locally and at a directory destination.
 #include "exporter/archive/keeper.h"
 
 #include <filesystem>
@@ -55,13 +55,14 @@ class KeeperTest : public ::testing::Test, protected KeeperDisk, protected Archi
     SegmentCopier segments({{.clock = real_clock_, .log = log_},
                             "prod",
                             catalogue_,
-                            board_,
+                            status_,
                             [&] { return keys_; },
                             [] {}},
                            store_, destination_);
     ASSERT_EQ(segments.Look({}).message(), "");
-    const ArchiveDestination there(store_, catalogue_, destination_, keys_);
-    const Result<CheckReport> report = there.Check(there.LoadState(), {.prunes = true}, deadline);
+    const ArchiveDestination destination(store_, catalogue_, destination_, keys_);
+    const Result<CheckReport> report =
+        destination.Check(destination.LoadState(), {.prunes = true}, deadline);
     ASSERT_EQ(report.status().message(), "");
     EXPECT_EQ(report->faults, std::vector<std::string>());
   }
@@ -72,8 +73,8 @@ class KeeperTest : public ::testing::Test, protected KeeperDisk, protected Archi
   }
   // Whether the destination has the first base, and the changes just after it.
   bool CanRestoreFromDestination(const ArchiveStore* local) {
-    const auto there = OpenDestination();
-    const auto reader = ArchiveReader::Open(local, there.get(), keys_);
+    const auto remote = OpenDestination();
+    const auto reader = ArchiveReader::Open(local, remote.get(), keys_);
     const bool has_base = std::filesystem::exists(dir_ / "far" / backup::ManifestName(first_.id));
     return has_base && Find(*reader, EarlyMoment()).ok();
   }
@@ -97,12 +98,12 @@ class KeeperTest : public ::testing::Test, protected KeeperDisk, protected Archi
   testing::History history_{1};
   backup::Manifest first_;
   backup::Manifest second_;
-  StandingBoard board_;
+  StandingBoard status_;
   Activity activity_{{}, clock_.Now()};
   Keeper keeper_{{.env = {files_, clock_, log_},
                   .cluster = "prod",
                   .catalogue = catalogue_,
-                  .board = board_,
+                  .board = status_,
                   .keep_within = kWindow,
                   .base_age_max = kWindow,
                   .ask_for_backup = [] { return Status(); },
@@ -113,30 +114,30 @@ class KeeperTest : public ::testing::Test, protected KeeperDisk, protected Archi
                  store_};
 };
 
-TEST_F(KeeperTest, TheDestinationKeepsWhatIsCutHereUntilTheWindowHasPassed) {
+TEST_F(KeeperTest, TheDestinationKeepsWhatIsCutLocallyUntilTheWindowHasPassed) {
   Reconcile();
   ASSERT_TRUE(CanRestoreFromDestination(nullptr));
   ASSERT_EQ(keeper_.CutBefore(second_.id).message(), "");
   ASSERT_EQ(keeper_.Look({}).message(), "");
-  const std::int64_t first_here = store_.List()->segments.front().first;
+  const std::int64_t first_local = store_.List()->segments.front().first;
 
   const auto let_time_pass = [&](Nanoseconds time, bool is_recording) {
     clock_.Advance(time);
     copier_clock_.Advance(clock_.Now() - copier_clock_.Now());
-    if (is_recording) board_.SetRecorded({.covered = clock_.Now()});
+    if (is_recording) status_.SetRecorded({.covered = clock_.Now()});
     ASSERT_EQ(keeper_.Look({}).message(), "");
     Reconcile();
   };
   let_time_pass(kWindow, true);
   EXPECT_TRUE(CanRestoreFromDestination(nullptr));
   EXPECT_TRUE(CanRestoreFromDestination(&store_));
-  EXPECT_EQ(store_.List()->segments.front().first, first_here) << "a repair would undo the cut";
+  EXPECT_EQ(store_.List()->segments.front().first, first_local) << "a repair would undo the cut";
 
-  const auto first_there = [&] { return OpenDestination()->listing().segments.front().first; };
+  const auto first_remote = [&] { return OpenDestination()->listing().segments.front().first; };
   let_time_pass(kWindow, false);
-  EXPECT_LT(first_there(), first_here);
+  EXPECT_LT(first_remote(), first_local);
   let_time_pass(Seconds(1), true);
-  EXPECT_EQ(first_there(), first_here);
+  EXPECT_EQ(first_remote(), first_local);
   EXPECT_FALSE(CanRestoreFromDestination(nullptr));
 }
 
@@ -163,7 +164,7 @@ TEST_F(KeeperTest, BackupsRevealAMassDeletionThatTheStoppedArchiveMissed) {
   SetKeyCount(second_, 4'000);
   EXPECT_FALSE(FindReportedDeletion()) << "the archive has seen the changes, and judged them";
 
-  board_.SetFollowing(false, "no space");
+  status_.SetFollowing(false, "no space");
   SetKeyCount(second_, 4'800);
   EXPECT_FALSE(FindReportedDeletion());
   SetKeyCount(second_, 4'000);
@@ -178,7 +179,7 @@ TEST_F(KeeperTest, BackupsRevealAMassDeletionThatIsTheLinkOfANewChain) {
   Chain chain = store_.List()->chains.at(0);
   chain.after = first_.revision.value_or(0);
   ASSERT_TRUE(store_.Save(chain).ok());
-  board_.SetRecorded({.chain = chain.id, .after = chain.after});
+  status_.SetRecorded({.chain = chain.id, .after = chain.after});
   EXPECT_FALSE(FindReportedDeletion()) << "the archive has judged every change since the backup";
 
   chain.begins_with_link = true;
@@ -192,7 +193,7 @@ class FirstBaseTest : public ArchiveTest {
   FirstBaseTest() {
     history_.Play(10);
     Record(history_, history_.last() - 1, 1);
-    board_.SetRecorded({.chain = store_.List()->chains.at(0).id});
+    status_.SetRecorded({.chain = store_.List()->chains.at(0).id});
     keeper_.Run({});
   }
   Status CountRequest() {
@@ -202,13 +203,13 @@ class FirstBaseTest : public ArchiveTest {
 
   testing::RecordingLogger log_;
   testing::History history_{1};
-  StandingBoard board_;
+  StandingBoard status_;
   bool has_job_ = true;
   int requests_ = 0;
   Keeper keeper_{{.env = {files_, clock_, log_},
                   .cluster = "prod",
                   .catalogue = catalogue_,
-                  .board = board_,
+                  .board = status_,
                   .keep_within = kWindow,
                   .base_age_max = kWindow,
                   .ask_for_backup = [this] { return CountRequest(); },

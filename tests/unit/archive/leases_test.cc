@@ -12,7 +12,7 @@ void PutWithLease(LeaseTracker& leases, const std::string& key, std::uint64_t le
   leases.Apply({.record = record});
 }
 
-TEST(LeaseTracker, AGuessNeverShortensTheLifeOfAKey) {
+TEST(LeaseTracker, AGuessedTtlNeverExpiresAKeyEarly) {
   LeaseTracker leases(std::vector<mvcc::Lease>{{.id = 1}});
   PutWithLease(leases, "of the base", 1);
   PutWithLease(leases, "answered", 2);

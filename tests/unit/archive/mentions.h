@@ -1,4 +1,4 @@
-// What tests look for in messages and findings.
+// Predicates on messages and findings, for the archive's tests.
 #pragma once
 
 #include <algorithm>

@@ -22,7 +22,8 @@ class SmallSegments : protected FilesInMemory, public ArchiveWriter {
     clock_.Advance(std::chrono::hours(48));
   }
 
-  // The content and time of each revision that can be reached, and what its time leads to.
+  // The content and time of each revision that can be reached, and the revision that its time
+  // resolves to.
   std::vector<std::string> ReadAll() const {
     const ArchiveReader reader = OpenReader();
     std::vector<std::string> all;

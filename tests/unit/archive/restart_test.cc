@@ -1,4 +1,4 @@
-// Restarts of the daemon, also on a machine that was set back, as a destination sees them.
+// Tests how daemon restarts, including on a rolled-back host, appear at a destination.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -29,7 +29,7 @@ class RestartTest : public ::testing::Test, protected RestartFiles, protected Ar
     Serve("first", history_, 5);
   }
 
-  // One process follows the cluster, which gets so many further writes.
+  // Runs one archiving process while the cluster receives this many more writes.
   void Serve(const std::string& writer, testing::History& history, int writes) {
     Recorder recorder(store_, clock_, {.segment_time = Seconds(2), .writer = writer});
     ASSERT_TRUE(recorder.Resume().ok());
@@ -50,12 +50,12 @@ class RestartTest : public ::testing::Test, protected RestartFiles, protected Ar
     ASSERT_TRUE(recorder.Finish().ok());
   }
 
-  // Also checks that no file at the destination gets another content.
+  // Also checks that no file at the destination is overwritten with different content.
   void Copy() {
     SegmentCopier copier({{.clock = real_clock_, .log = log_},
                           "prod",
                           catalogue_,
-                          board_,
+                          status_,
                           [&] { return keys_; },
                           [] {}},
                          store_, destination_);
@@ -67,12 +67,12 @@ class RestartTest : public ::testing::Test, protected RestartFiles, protected Ar
     }
   }
 
-  std::unique_ptr<RemoteArchive> OpenThere() {
+  std::unique_ptr<RemoteArchive> OpenRemote() {
     return *RemoteArchive::Open(files_, {.destination = destination_,
                                          .scratch = dir_ / "scratch",
                                          .deadline = {.at = real_clock_.Steady() + Seconds(60)}});
   }
-  // The newest revision of a state, which tells its history.
+  // The newest revision of a state, which identifies its timeline.
   std::string NewestOf(const ArchiveReader& reader, const Moment& moment) {
     const Result<FoundMoment> found = Find(reader, moment);
     if (!found.ok()) return found.error().message();
@@ -100,7 +100,7 @@ class RestartTest : public ::testing::Test, protected RestartFiles, protected Ar
 
   SystemClock real_clock_;
   testing::RecordingLogger log_;
-  StandingBoard board_;
+  StandingBoard status_;
   config::DestinationConfig destination_;
   testing::History history_{3};
   std::map<std::string, std::string> written_;
@@ -124,7 +124,7 @@ TEST_F(RestartTest, ANewProcessKnowsWhenTheHistoryWasLastSeen) {
   EXPECT_LE(std::chrono::abs(recorder.LastSeen() - stopped), Seconds(1));
 }
 
-TEST_F(RestartTest, IsNoGapHereOrAtTheDestination) {
+TEST_F(RestartTest, LeavesNoGapLocallyOrAtTheDestination) {
   const std::int64_t before = history_.last();
   const WallTime pause = clock_.Now() + Seconds(30);
   clock_.Advance(Seconds(60));
@@ -132,9 +132,9 @@ TEST_F(RestartTest, IsNoGapHereOrAtTheDestination) {
   Serve("third", history_, 0);
   Serve("fourth", history_, 4);
   Copy();
-  const auto there = OpenThere();
+  const auto remote = OpenRemote();
   for (const ArchiveReader& reader :
-       {OpenReader(), *ArchiveReader::Open(nullptr, there.get(), keys_)}) {
+       {OpenReader(), *ArchiveReader::Open(nullptr, remote.get(), keys_)}) {
     const Coverage coverage = FindCoverage(reader, Backups());
     ASSERT_EQ(coverage.ranges.size(), 1U);
     EXPECT_EQ(coverage.ranges[0].last_revision, history_.last());
@@ -222,7 +222,7 @@ TEST_F(RestartTest, TheTimesOfWritesDuringThePauseAreUnknown) {
   EXPECT_EQ(Find({})->revision, history_.last());
 }
 
-TEST_F(RestartTest, ALongPauseIsNotKnownToHaveNoWrite) {
+TEST_F(RestartTest, ALongPauseIsNotAssumedToBeIdle) {
   const WallTime pause = clock_.Now() + Seconds(1800);
   clock_.Advance(Seconds(3600));
   Serve("second", history_, 2);
@@ -230,7 +230,7 @@ TEST_F(RestartTest, ALongPauseIsNotKnownToHaveNoWrite) {
   EXPECT_EQ(Find({})->revision, history_.last());
 }
 
-TEST_F(RestartTest, AMachineThatWasSetBackKeepsTwoHistoriesApart) {
+TEST_F(RestartTest, ARolledBackHostKeepsTwoHistoriesApart) {
   // The image is that of a running daemon, or of a stopped daemon.
   for (const std::string writer : {"first", "later"}) {
     destination_.put_only = writer == "later";
@@ -250,12 +250,12 @@ TEST_F(RestartTest, AMachineThatWasSetBackKeepsTwoHistoriesApart) {
     const ArchiveDestination checked(store_, catalogue_, destination_, keys_);
     EXPECT_TRUE(checked.Check(checked.LoadState(), {}, {.at = real_clock_.Steady() + Seconds(60)})
                     ->repairs.empty());
-    const auto there = OpenThere();
-    const ArchiveReader reader = *ArchiveReader::Open(nullptr, there.get(), keys_);
+    const auto remote = OpenRemote();
+    const ArchiveReader reader = *ArchiveReader::Open(nullptr, remote.get(), keys_);
     EXPECT_EQ(NewestOf(OpenReader(), {}), NewestOf(history_));
     EXPECT_EQ(NewestOf(reader, {}), NewestOf(history_));
     EXPECT_EQ(NewestOf(reader, {.time = abandoned_time}), NewestOf(abandoned));
-    const ArchiveReader both = *ArchiveReader::Open(&store_, there.get(), keys_);
+    const ArchiveReader both = *ArchiveReader::Open(&store_, remote.get(), keys_);
     EXPECT_EQ(NewestOf(both, {}), NewestOf(history_));
     EXPECT_EQ(NewestOf(both, {.time = abandoned_time}), NewestOf(abandoned));
   }
@@ -273,8 +273,8 @@ TEST_F(RestartTest, ACloneThatRanBesideItsOriginalIsLeftOut) {
   clone.Reseed(7);
   Serve("clone", clone, 8);
   Copy();
-  const auto there = OpenThere();
-  const ArchiveReader reader = *ArchiveReader::Open(nullptr, there.get(), keys_);
+  const auto remote = OpenRemote();
+  const ArchiveReader reader = *ArchiveReader::Open(nullptr, remote.get(), keys_);
   EXPECT_EQ(reader.branches().size(), 1U);
   EXPECT_EQ(NewestOf(reader, {}), NewestOf(history_));
 }

@@ -78,8 +78,8 @@ class AbandonedArchiveTest : public ::testing::Test,
     const ArchiveListing listing = *store_.List();
     chain_ = listing.chains.front();
     std::filesystem::create_directory(destination_.remote);
-    const ArchiveDestination there(store_, catalogue_, destination_, {});
-    UploadBatch batch = there.NewBatch();
+    const ArchiveDestination destination(store_, catalogue_, destination_, {});
+    UploadBatch batch = destination.NewBatch();
     for (const SegmentFile& file : listing.segments) EXPECT_TRUE(batch.Add(file, "", Soon()).ok());
     EXPECT_TRUE(batch.Add(chain_).ok());
     EXPECT_EQ(batch.Send(Soon()).message(), "");
@@ -90,9 +90,10 @@ class AbandonedArchiveTest : public ::testing::Test,
   std::ptrdiff_t PruneWith(const offsite::HostTable& hosts) {
     EXPECT_TRUE(hosts.Save(files, dir / "other", "far").ok());
     const ArchiveStore store(files, dir / "other");
-    const ArchiveDestination there(store, dir / "other", destination_, {});
-    EXPECT_EQ(there.Check({.until = {{"own", 1}}}, {.prunes = true}, Soon()).status().message(),
-              "");
+    const ArchiveDestination destination(store, dir / "other", destination_, {});
+    EXPECT_EQ(
+        destination.Check({.until = {{"own", 1}}}, {.prunes = true}, Soon()).status().message(),
+        "");
     return std::distance(std::filesystem::directory_iterator(dir / "far/archive"), {});
   }
 

@@ -1,4 +1,4 @@
-// Which revision a time means, when the archive has followed closely and when it has not.
+// Tests resolving a time to a revision, with and without interruptions of the archive.
 #include "exporter/archive/time_search.h"
 
 #include "exporter/archive/coverage.h"
@@ -20,7 +20,7 @@ class TimeSearchTest : public ArchiveTest {
     Wait(3);
   }
 
-  // The cluster is quiet, and answers every second.
+  // The cluster is idle, and responds every second.
   void Wait(int seconds) {
     for (; seconds > 0; --seconds) {
       clock_.Advance(Seconds(1));
@@ -54,12 +54,12 @@ TEST_F(TimeSearchTest, FindsTheRevisionOfEveryTimeAndNoneOutside) {
   for (const auto& [time, revision] : log) EXPECT_EQ(At(time)->revision, revision);
   const Status early = At(begin - Seconds(60)).status();
   testing::Transcribe(early.message());
-  // Whether something was written since is known only if the cluster was asked.
+  // Only a read from the cluster can show that nothing was written since.
   const Status late = At(clock_.Now() + Seconds(5)).status();
   testing::Transcribe(late.message());
 }
 
-TEST_F(TimeSearchTest, NamesTheRevisionsOfATimeWhenTheArchiveWasAway) {
+TEST_F(TimeSearchTest, ReportsTheCandidateRevisionsForATimeDuringAnInterruption) {
   Arrive(2);
   Wait(2);
   const WallTime before = clock_.Now();
@@ -76,7 +76,7 @@ TEST_F(TimeSearchTest, NamesTheRevisionsOfATimeWhenTheArchiveWasAway) {
   EXPECT_EQ(At(clock_.Now())->revision, newest_);
 }
 
-TEST_F(TimeSearchTest, RefusesATimeThatTheClockHasShownTwice) {
+TEST_F(TimeSearchTest, RefusesATimeThatAClockStepMadeAmbiguous) {
   const WallTime once = clock_.Now();
   Wait(20);
   Arrive(1);
