@@ -8,7 +8,7 @@
 namespace warden::backup {
 
 // Replaces the pins with the same `by`, except a longer one with another reason. All operators pin
-// under one name, so only the reason tells their pins apart.
+// under one name, so only the reason distinguishes their pins.
 inline void AddPin(std::vector<Hold>& pins, const Hold& added) {
   std::erase_if(pins, [&](const Hold& earlier) {
     const bool lasts_longer = added.until && (!earlier.until || *earlier.until > *added.until);

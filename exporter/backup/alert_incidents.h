@@ -21,7 +21,7 @@ struct IncidentRole {
 // `job` was triggered by an alert. `history` has the oldest job first, and may include `job`.
 IncidentRole FindIncidentRole(const Job& job, const std::vector<Job>& history);
 
-// When the oldest of the newest `count` incidents began; nullopt if there were not more than that.
+// Returns the start of the `count`th newest incident, or nullopt if there is no older one.
 std::optional<WallTime> FindIncidentCutoff(const std::vector<Job>& history, int count,
                                            WallTime now);
 

@@ -11,8 +11,8 @@
 namespace warden::backup {
 namespace {
 
-// The file is only a cache for one machine, so numbers are stored as they are in memory. Change
-// this text together with the fields.
+// The file is only a local cache, so numbers are stored in their in-memory representation. Change
+// this magic string whenever the fields change.
 constexpr std::string_view kBriefsMagic = "EWSUM3\r\n";
 constexpr const char* kCompactRevisionField = "compact_revision";
 
@@ -51,10 +51,10 @@ class BriefWriter {
     Add(static_cast<std::uint32_t>(text.size()));
     bytes_ += text;
   }
-  void Add(const std::vector<Hold>& holds) {
-    Add(static_cast<std::uint32_t>(holds.size()));
-    for (const Hold& hold : holds) {
-      (*this)(hold.kind, hold.by, hold.since, hold.until, hold.reason, hold.incident);
+  void Add(const std::vector<Hold>& pins) {
+    Add(static_cast<std::uint32_t>(pins.size()));
+    for (const Hold& pin : pins) {
+      (*this)(pin.kind, pin.by, pin.since, pin.until, pin.reason, pin.incident);
     }
   }
   void Add(const std::vector<snapshot::MemberVote>& votes) {
@@ -74,11 +74,11 @@ class BriefReader {
     (Take(values), ...);
   }
   bool has_more() const { return !rest_.empty(); }
-  bool is_cut_short() const { return is_cut_short_; }
+  bool is_truncated() const { return is_truncated_; }
 
  private:
   std::string_view TakeBytes(std::size_t count) {
-    is_cut_short_ = is_cut_short_ || count > rest_.size();
+    is_truncated_ = is_truncated_ || count > rest_.size();
     const std::string_view taken = rest_.substr(0, count);
     rest_.remove_prefix(taken.size());
     return taken;
@@ -104,26 +104,26 @@ class BriefReader {
     Take(size);
     text = TakeBytes(size);
   }
-  void Take(std::vector<Hold>& holds) {
+  void Take(std::vector<Hold>& pins) {
     std::uint32_t count = 0;
-    for (Take(count); count > 0 && !is_cut_short_; --count) {
-      Hold& hold = holds.emplace_back();
-      (*this)(hold.kind, hold.by, hold.since, hold.until, hold.reason, hold.incident);
+    for (Take(count); count > 0 && !is_truncated_; --count) {
+      Hold& pin = pins.emplace_back();
+      (*this)(pin.kind, pin.by, pin.since, pin.until, pin.reason, pin.incident);
     }
   }
   void Take(std::vector<snapshot::MemberVote>& votes) {
     std::uint32_t count = 0;
-    for (Take(count); count > 0 && !is_cut_short_; --count) {
+    for (Take(count); count > 0 && !is_truncated_; --count) {
       snapshot::MemberVote& vote = votes.emplace_back();
       (*this)(vote.member_id, vote.agrees);
     }
   }
 
   std::string_view rest_;
-  bool is_cut_short_ = false;
+  bool is_truncated_ = false;
 };
 
-std::string HeadOfBriefs(std::string_view content) {
+std::string MakeBriefsHeader(std::string_view content) {
   BriefWriter sum;
   sum(Crc32c().Add(content).value());
   return std::string(kBriefsMagic) + sum.bytes();
@@ -193,27 +193,27 @@ Manifest Brief::Expand() const {
 
 std::vector<Hold> Brief::ActiveHolds(WallTime now) const {
   std::vector<Hold> active = holds;
-  std::erase_if(active, [&](const Hold& hold) { return !hold.IsActive(now); });
+  std::erase_if(active, [&](const Hold& pin) { return !pin.IsActive(now); });
   return active;
 }
 
 std::string EncodeBriefs(const std::vector<Brief>& briefs) {
   BriefWriter writer;
   for (const Brief& brief : briefs) CodeBrief(writer, brief);
-  return HeadOfBriefs(writer.bytes()) + writer.bytes();
+  return MakeBriefsHeader(writer.bytes()) + writer.bytes();
 }
 
 std::vector<Brief> DecodeBriefs(std::string_view bytes) {
   constexpr std::size_t kHeadBytes = kBriefsMagic.size() + sizeof(std::uint32_t);
   std::vector<Brief> briefs;
-  if (bytes.size() < kHeadBytes || !bytes.starts_with(HeadOfBriefs(bytes.substr(kHeadBytes)))) {
+  if (bytes.size() < kHeadBytes || !bytes.starts_with(MakeBriefsHeader(bytes.substr(kHeadBytes)))) {
     return briefs;
   }
   BriefReader reader(bytes.substr(kHeadBytes));
   constexpr std::size_t kUsualBytes = 160;
   briefs.reserve(bytes.size() / kUsualBytes);
   while (reader.has_more()) CodeBrief(reader, briefs.emplace_back());
-  if (reader.is_cut_short()) briefs.clear();
+  if (reader.is_truncated()) briefs.clear();
   return briefs;
 }
 

@@ -12,7 +12,7 @@
 
 namespace warden::backup {
 
-// Fields and functions with the names of those of Manifest have their meaning.
+// Members have the same meaning as the members of Manifest with the same name.
 struct Brief {
   std::string id;
   std::uint64_t cluster_id = 0;
@@ -22,8 +22,8 @@ struct Brief {
   WallTime started{};
   WallTime created{};
   std::uint64_t size_bytes = 0;
-  std::optional<std::uint64_t> stored_bytes = {};  // only of a copy
-  bool is_encrypted = false;                       // only of a copy
+  std::optional<std::uint64_t> stored_bytes = {};  // only for a copy
+  bool is_encrypted = false;                       // only for a copy
   int verification_level = 0;
   bool is_assembled = false;
   bool came_over_http = false;
@@ -33,10 +33,10 @@ struct Brief {
   std::string backup_class = {};
   std::string asked_by = {};  // empty for a copy
   std::vector<Hold> holds = {};
-  // Equal numbers stand for equal databases, and for equal lists of members.
+  // Short digests that show whether two backups have the same database, or the same members.
   std::uint64_t database_digest = 0;
   std::uint32_t members_digest = 0;
-  // Of the file of the manifest when it was read, as in DirectoryEntry.
+  // These identify the manifest file that was read, as in DirectoryEntry.
   std::uint64_t inode = 0;
   std::uint64_t version = 0;
   LocalFile local = {};
@@ -53,7 +53,7 @@ struct Brief {
   bool pinned(WallTime now) const { return !holds.empty() && !ActiveHolds(now).empty(); }
 };
 
-// The content of a file with briefs, and back. Other bytes have no briefs.
+// Serialize and parse the cache file. Decoding returns no briefs if the bytes are invalid.
 std::string EncodeBriefs(const std::vector<Brief>& briefs);
 std::vector<Brief> DecodeBriefs(std::string_view bytes);
 

@@ -14,7 +14,7 @@ namespace {
 
 constexpr int kPollsPerOpen = 10;
 
-// Drops the lines about jobs, because the caller gets the job and reports it.
+// Drops log lines about jobs, because the caller reports the returned job itself.
 class LogWithoutJobs final : public Logger {
  public:
   explicit LogWithoutJobs(Logger& log) : log_(log) {}
@@ -45,7 +45,7 @@ class JobClient {
   }
 
  private:
-  // Fails with kFailedPrecondition if another process holds the catalogue.
+  // Fails with kFailedPrecondition if another process has locked the backup directory.
   Result<std::unique_ptr<Worker>> StartWorker() {
     Settings settings = options_.settings;
     settings.config.schedules.clear();
@@ -82,13 +82,13 @@ class JobClient {
     return TimeoutError();
   }
 
-  // Reads the file of the job. If the holder of the catalogue ends, this process takes over.
+  // Polls the job's file. If the process that has locked the directory exits, this one takes over.
   Result<Job> AwaitRemoteJob() {
-    const Files::Path answer = directory_ / kJobsName / (id_ + ".json");
+    const Files::Path job_file = directory_ / kJobsName / (id_ + ".json");
     const Files::Path request = directory_ / kRequestsName / (id_ + ".json");
     const SteadyTime submitted = context_.env.clock.Steady();
     for (int poll = 1; MayWait(); ++poll) {
-      Result<Job> job = LoadRecord<Job>(context_.env.files, answer);
+      Result<Job> job = LoadRecord<Job>(context_.env.files, job_file);
       if (job.status().code() == Code::kDataLoss || (job.ok() && job->ended())) return job;
       if (job.ok()) ReportDelay(*job);
       const auto waited = context_.env.clock.Steady() - submitted;

@@ -9,7 +9,7 @@
 namespace warden::backup {
 
 // The plain file is removed only after the compressed one is durable and matches the manifest.
-// Other processes may read or delete the backup meanwhile, but only the holder of the Catalogue may
+// Other processes may read or delete the backup meanwhile, but only the owner of the Catalogue may
 // call this. Does nothing if the backup is already compressed or offloaded. Errors:
 //   kResourceExhausted  the compressed file does not fit above the floor
 //   kDataLoss           the plain file is damaged, and is left as it is

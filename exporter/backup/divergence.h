@@ -11,8 +11,9 @@
 namespace warden::backup {
 
 // Returns the mark of a recent backup whose history the newest one contradicts, unless a restore or
-// `backup adopt` explains that. nullopt proves nothing: compaction can remove all the evidence.
-// Off-site backups count too, if `keys` has the key that signed them. Nothing is downloaded.
+// `backup adopt` explains that. nullopt does not rule out a loss: compaction can remove all the
+// evidence. Off-site backups count too, if `keys` has the key that signed them. Nothing is
+// downloaded.
 Result<std::optional<diagnosis::DataMark>> FindContradictedBackup(Files& files,
                                                                   const Files::Path& directory,
                                                                   const Summary& summary,

@@ -1,4 +1,4 @@
-// The engine's work between jobs.
+// The part of Engine that runs between jobs: compression, freeing space and releasing pins.
 #include "exporter/backup/engine.h"
 #include "exporter/backup/housekeeper.h"
 #include "exporter/backup/trouble.h"

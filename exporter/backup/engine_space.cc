@@ -1,4 +1,4 @@
-// The engine's part in a job with the action free-space.
+// The part of Engine that runs jobs with the free-space action.
 #include "exporter/backup/engine.h"
 #include "exporter/base/text.h"
 
@@ -23,7 +23,7 @@ void Engine::FreeSpace(Job& job, const Settings& settings,
   job.state = JobState::kRunning;
   job.finished.reset();
   waits(job);
-  const auto say = [&](const std::string& line) {
+  const auto report_progress = [&](const std::string& line) {
     Note(job, line, LogLevel::kInfo);
     waits(job);
   };
@@ -33,11 +33,11 @@ void Engine::FreeSpace(Job& job, const Settings& settings,
     const std::string& backup = job.backup_ids.front();
     freed = settings.space->Free({.snapshot = catalogue_.directory() / SnapshotName(backup),
                                   .may_delete_history = job.trigger.kind != TriggerKind::kSchedule,
-                                  .say = say,
+                                  .say = report_progress,
                                   .stop = stop},
                                  freed_bytes);
   }
-  // The next start begins the job anew.
+  // After a shutdown, the next start runs the job again from the beginning.
   if (!freed.ok() && stop.stop_requested()) return;
   job.finished = context_.env.clock.Now();
   job.freed_bytes = freed_bytes;

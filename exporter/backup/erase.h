@@ -14,8 +14,8 @@ namespace warden::backup {
 Result<std::vector<std::string>> ListFilesOfBackup(Files& files, const Files::Path& directory,
                                                    const std::string& id);
 
-// Removes those files. Takes the lock for changes, and fails with kAborted if the backup is pinned
-// by then, unless `ignores_pins` is set.
+// Removes those files. Calls LockChanges, and fails with kAborted if the backup is pinned by then,
+// unless `ignores_pins` is set.
 Status EraseBackup(Files& files, const Files::Path& directory, const std::string& id,
                    bool ignores_pins, WallTime now);
 

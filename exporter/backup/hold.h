@@ -12,10 +12,10 @@
 
 namespace warden::backup {
 
-// Keeps a backup from retention. One without an end lasts until somebody takes it off.
+// Exempts a backup from retention. A pin without an end lasts until it is removed.
 struct Hold {
   PinKind kind = PinKind::kOperator;
-  std::string by;  // "manual", or what asked for it, as "alert etcdNoLeader"
+  std::string by;  // "manual", or the requester, such as "alert etcdNoLeader"
   WallTime since{};
   std::optional<WallTime> until;
   std::string reason;
@@ -23,7 +23,7 @@ struct Hold {
   // The pin was stored without a kind. It is written back that way, because it may be signed.
   bool is_legacy = false;
 
-  // For the kinds that have a fixed `by`.
+  // Creates a pin of one of the kinds that have a fixed `by`.
   static Hold Of(PinKind kind, WallTime since, std::optional<WallTime> until, std::string reason) {
     return {kind, std::string(RulesOf(kind).by), since, until, std::move(reason)};
   }

@@ -15,7 +15,7 @@
 
 namespace warden::backup {
 
-// Made for one pass by the thread that runs the jobs. The references must outlive it.
+// The job thread creates one for each pass. The references must outlive it.
 class Housekeeper {
  public:
   struct Context {
@@ -24,9 +24,9 @@ class Housekeeper {
     const Files::Path& directory;
     const config::BackupConfig& config;
     const ReclaimSources& sources;
-    WallTime now{};  // against which pins and retention are judged
+    WallTime now{};  // the time at which pins and retention are evaluated
     std::function<bool()> is_awaited = [] { return false; };  // whether an urgent job is waiting
-    // Asks the cluster, as in trouble.h. Called only when history is about to be given up.
+    // Queries the cluster, as in trouble.h. Called only when history is about to be given up.
     std::function<std::string()> find_live_trouble = [] { return std::string(); };
     Milliseconds poll{1'000};
   };
@@ -45,7 +45,7 @@ class Housekeeper {
   // kAborted: a destination is busy, so try again later.
   Status KeepHeadroom(bool is_after_backup);
 
-  // Compresses the backups other than the newest. kAborted: it has made way for other jobs.
+  // Compresses the backups other than the newest. Returns kAborted if it yielded to other jobs.
   Status CompressOlderBackups();
 
   // Removes the pins of the incidents before the newest `retention.keep_incidents`.
@@ -61,7 +61,7 @@ class Housekeeper {
 Status CheckNoLoss(const Housekeeper::Context& context, std::uint64_t cluster_id,
                    std::int64_t revision);
 
-// Adds to a failure for lack of space why no room was made, unless `refusal` is ok.
+// Appends to an out-of-space error the reason why no room was made, unless `refusal` is ok.
 Status ExplainLackOfSpace(const Status& failure, const Status& refusal);
 
 }  // namespace warden::backup

@@ -1,4 +1,4 @@
-// Finds the id of a backup by a part of it, as git finds a commit. Pure.
+// Resolves an abbreviated backup ID, as git resolves an abbreviated commit hash. Pure.
 #pragma once
 
 #include <string>
@@ -9,12 +9,12 @@
 
 namespace warden::backup {
 
-// Whether the text can be the beginning of an id or of its random end, and is not a whole id. A
-// part has at least four characters.
+// Whether the text could be a prefix of an ID or of its random suffix. An abbreviation has at least
+// four characters, and is not a complete ID.
 bool IsIdPart(std::string_view text);
 
-// Returns the only id that `name` is a part of. Returns `name` if it is no part or matches no id.
-// kInvalidArgument lists the ids if it matches several.
+// Returns the one ID that `name` abbreviates, or `name` itself if it is not an abbreviation or
+// matches nothing. If it is ambiguous, returns kInvalidArgument with the matching IDs.
 Result<std::string> CompleteId(const std::string& name, const std::vector<std::string>& ids);
 
 }  // namespace warden::backup

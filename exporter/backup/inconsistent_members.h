@@ -1,4 +1,4 @@
-// The members that recent backups found to be inconsistent when they compared hashes.
+// Finds the members whose hashes were inconsistent in recent backups.
 #pragma once
 
 #include <cstdint>
@@ -8,8 +8,8 @@
 
 namespace warden::backup {
 
-// Returns the time of the backup that found it, by member ID. A member keeps its result while later
-// backups leave it out.
+// Maps each such member's ID to the time of the backup that found the mismatch. A member stays
+// listed until a later backup has compared it again.
 std::map<std::uint64_t, WallTime> FindInconsistentMembers(const Summary& backups,
                                                           const etcd::MemberList& members,
                                                           WallTime now);

@@ -23,7 +23,7 @@ enum class PinKind {
   kOldHistory,    // the last backup of the history that `backup adopt` gave up
 };
 
-// Every pin exempts its backup from retention, here and at the destinations of this host.
+// Every pin exempts its backup from retention, locally and at this host's destinations.
 struct PinRules {
   std::string_view name;  // stored as `kind`
   std::string_view by;    // stored as `by`; empty if that names a user or an alert

@@ -35,9 +35,9 @@ Result<mvcc::Answer> ContinuesCopy(const mvcc::KeySpace& snapshot, Files& files,
     const std::int64_t revision = each.manifest.revision.value_or(0);
     // After a compaction, finding a sample can be slow.
     if (expected.empty() || revision <= compacted) continue;
-    // The signature shows that the key of the digest is still known.
-    const auto proof = ProveStored(files, directory / kCopiesName / each.destination, id, keys);
-    if (!proof.ok() || *proof != ManifestProof::kProven) continue;
+    // A valid signature shows that the key that made the digest is still available.
+    const auto signature = ProveStored(files, directory / kCopiesName / each.destination, id, keys);
+    if (!signature.ok() || *signature != ManifestProof::kProven) continue;
 
     WARDEN_ASSIGN_OR_RETURN(const auto sample, mvcc::SampleRecords(snapshot, {revision}, {}));
     if (!EndsAtRevision(sample, revision)) break;

@@ -32,14 +32,14 @@ bool IsOffloaded(Files& files, const Files::Path& directory, const std::string& 
 Result<std::vector<std::string>> LocateOffloaded(Files& files, const Files::Path& directory,
                                                  const std::string& id);
 // Replaces the snapshot with a marker, once its copy at `destination` has been verified. The caller
-// holds the lock for changes.
+// must hold LockChanges().
 Status ReplaceWithMarker(Files& files, const Files::Path& directory, const std::string& id,
                          const std::string& destination);
 
 // False if there is no "<id>.db.zst", or if it lacks our seek table, as one that a user made does.
 Result<bool> HasCompressedFile(Files& files, const Files::Path& directory, const std::string& id);
 
-// Removes the files of all forms except `kept`. The caller holds the lock for changes.
+// Removes the files of all forms except `kept`. The caller must hold LockChanges().
 Status RemoveOtherForms(Files& files, const Files::Path& directory, const std::string& id,
                         LocalForm kept);
 

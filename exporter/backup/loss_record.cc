@@ -14,9 +14,10 @@
 namespace warden::backup {
 namespace {
 
-// A follower can be slightly behind the member that was seen last, so its snapshot alone proves no
-// loss. This only defers the verdict: the next backup is compared with the same higher revision.
-constexpr Seconds kLagOfMember{10};
+// A follower can be slightly behind the member that was seen last, so its snapshot alone is no
+// evidence of a loss. This only defers the verdict: the next backup is compared with the same
+// higher revision.
+constexpr Seconds kMemberLagMax{10};
 
 using diagnosis::DataLoss;
 using diagnosis::DataMark;
@@ -26,7 +27,7 @@ Remedy RecoverOrAdopt() {
       .Then({", or accept the current data with ", {"backup adopt"}});
 }
 
-// Revision 0: the cluster was never seen.
+// Returns revision 0 if the cluster was never seen.
 Result<DataMark> ReadHighestSeen(Files& files, const Files::Path& directory,
                                  std::uint64_t cluster_id) {
   const Result<std::vector<RevisionMark>> marks = LoadRevisionMarks(files, directory);
@@ -53,7 +54,7 @@ Result<Manifest> FindLastTaken(Files& files, const Files::Path& directory, const
   return ReadManifest(files, directory, found->id);
 }
 
-// The cluster whose history the directory follows. nullopt: it has seen none.
+// Returns the ID of the cluster that the directory backs up, or nullopt if there is none yet.
 Result<std::optional<std::uint64_t>> FindFollowedCluster(Files& files, const Files::Path& directory,
                                                          const Summary& summary,
                                                          const LossRecord& record, WallTime now) {
@@ -151,9 +152,10 @@ Status UpdateLossRecord(Files& files, const Files::Path& directory, WallTime now
   WARDEN_ASSIGN_OR_RETURN(const bool is_expected, IsExpected(files, directory, before, found));
   if (is_expected) return {};
   const bool may_lag = found.cluster_id == before.cluster_id &&
-                       found.at - before.at < kLagOfMember && 2 * found.revision > before.revision;
+                       found.at - before.at < kMemberLagMax && 2 * found.revision > before.revision;
   if (may_lag) return {};
-  // An empty database cannot be confirmed. Any other may be that of a member without a quorum.
+  // A lower revision counts only if a quorum attested it, because it may come from a partitioned
+  // member. The exception is an empty database, which cannot be attested.
   if (found.revision <= 1 || newest.attestation.verdict == snapshot::Verdict::kAttested) {
     return SaveLossRecord(files, directory, record);
   }
@@ -165,7 +167,7 @@ Status CompareWithEarlierCopy(Files& files, const Files::Path& directory, const 
                               const Manifest& copy) {
   const bool is_certain = newest.revision <= 1 || newest.attestation.voters == 1 ||
                           newest.attestation.verdict == snapshot::Verdict::kAttested;
-  const bool is_earlier = copy.created + kLagOfMember < newest.started ||
+  const bool is_earlier = copy.created + kMemberLagMax < newest.started ||
                           (copy.created < newest.started && newest.revision <= 1);
   if (!is_certain || !is_earlier || !copy.revision || !newest.revision || newest.is_assembled()) {
     return {};
@@ -202,7 +204,7 @@ LastMark FindLastMark(Files& files, const Files::Path& directory, const LossReco
   const WallTime since = FindLegacyStart(files, directory, cluster_id, now);
   std::optional<DataMark> last = record.baseline;
   // If the daemon set the baseline just after `now` was observed, only its cluster ID applies.
-  if (last && last->at > now && last->at - kLagOfMember < now) last->revision = 0;
+  if (last && last->at > now && last->at - kMemberLagMax < now) last->revision = 0;
   const auto consider = [&](const DataMark& mark) {
     const bool counts = mark.at <= now && mark.at >= since && record.Counts(mark);
     if (counts && (!last || mark.revision > last->revision)) last = mark;

@@ -1,5 +1,5 @@
-// The record of lost data, in the backup directory. It outlives the daemon, and pauses each
-// retention until the data is back or the operator has accepted the loss.
+// Records data loss in the backup directory. The record survives restarts, and pauses all retention
+// until the data is restored or the operator accepts the loss.
 #pragma once
 
 #include <optional>
@@ -13,12 +13,12 @@
 namespace warden::backup {
 
 struct LossRecord {
-  std::optional<diagnosis::DataLoss> loss = {};  // nullopt: no loss is open
-  std::optional<WallTime> settled = {};          // what was seen before this time does not count
+  std::optional<diagnosis::DataLoss> loss = {};  // the unresolved loss, if any
+  std::optional<WallTime> settled = {};          // observations before this time are ignored
   std::string doubt = {};                        // why a loss can no longer be ruled out
 
-  // The dates of earlier observations that do not count either. A wrong clock put them after
-  // `settled`.
+  // The timestamps of earlier observations that are also ignored, although a wrong clock dated them
+  // after `settled`.
   std::vector<WallTime> misdated = {};
   // The first observation after a restore or an undo. Until the next one, or an adoption, any other
   // cluster ID is a loss, even if it has the newest backup.
@@ -37,8 +37,7 @@ struct LossRecord {
   }
 };
 
-// Returns a record under which nothing that the directory has seen so far counts, whatever its
-// date.
+// Returns a record that ignores every observation made so far, whatever its timestamp.
 LossRecord Settle(Files& files, const Files::Path& directory, WallTime now);
 // Returns `record` with `settled` moved back to `now`, so that observations count again.
 LossRecord Redate(Files& files, const Files::Path& directory, const LossRecord& record,
@@ -49,22 +48,22 @@ LossRecord Redate(Files& files, const Files::Path& directory, const LossRecord& 
 Result<LossRecord> LoadLossRecord(Files& files, const Files::Path& directory);
 Status SaveLossRecord(Files& files, const Files::Path& directory, const LossRecord& record);
 
-// Records a loss that the newest backup shows against the earlier ones. Without a daemon, nothing
-// else does this. Backups dated after `now` are not the newest. Off-site backups are
-// compared only with the file of the keys that signed them.
+// Compares the newest backup with the earlier ones, and records any loss. Without a daemon, nothing
+// else does this. Backups dated after `now` are not considered the newest. Off-site backups are
+// compared only if `manifest_key_file` has the key that signed them.
 Status UpdateLossRecord(Files& files, const Files::Path& directory, WallTime now = WallTime::max(),
                         const Files::Path& manifest_key_file = {});
 
-// Records a loss that the newest backup shows against the copy of a backup that this directory has
-// not taken: the directory can have been lost together with the data.
+// Compares the newest backup with an off-site copy that did not come from this directory, and
+// records any loss. This matters if the directory was lost together with the cluster's data.
 Status CompareWithEarlierCopy(Files& files, const Files::Path& directory, const Manifest& newest,
                               const Manifest& copy);
 
-// kFailedPrecondition with the reason, while a loss is open or its record cannot be read.
+// Returns kFailedPrecondition while a loss is unresolved or cannot be ruled out.
 Status CheckRetentionMayDelete(Files& files, const Files::Path& directory);
 
-// The furthest that the cluster had come before `now`, by the backups and the revision marks. That
-// is the cluster of the baseline, or else of the newest backup.
+// The highest revision seen before `now`, according to the backups and the revision marks. It
+// refers to the baseline's cluster, or else to the newest backup's.
 struct LastMark {
   std::optional<diagnosis::DataMark> mark = {};  // nullopt: no backup counts
   Status unread = {};  // after a failure, `mark` can still show a loss, but not rule one out

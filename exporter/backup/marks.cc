@@ -13,8 +13,8 @@ namespace {
 constexpr std::size_t kUnpinnedBackupsMax = 1'000;
 constexpr std::size_t kEarlierMarksMax = 20;
 
-bool AnyHas(const std::vector<Marks>& versions, const Hold& hold) {
-  return std::ranges::any_of(versions, [&](const Marks& marks) { return marks.Has(hold); });
+bool AnyHas(const std::vector<Marks>& versions, const Hold& pin) {
+  return std::ranges::any_of(versions, [&](const Marks& marks) { return marks.Has(pin); });
 }
 
 bool AnyHas(const std::vector<Marks>& versions, const std::string& quarantined) {
@@ -23,18 +23,18 @@ bool AnyHas(const std::vector<Marks>& versions, const std::string& quarantined) 
 
 bool RemovesMark(const Marks& before, const Marks& after) {
   if (!before.quarantined.empty() && before.quarantined != after.quarantined) return true;
-  return !std::ranges::all_of(before.holds, [&](const Hold& hold) { return after.Has(hold); });
+  return !std::ranges::all_of(before.holds, [&](const Hold& pin) { return after.Has(pin); });
 }
 
 template <typename Backup>
 Marks SharedMarksOf(const Backup& backup) {
   Marks marks{.holds = backup.holds,
               .quarantined = backup.failed_drill() ? "" : backup.quarantined};
-  std::erase_if(marks.holds, [](const Hold& hold) { return !hold.rules().is_shared; });
+  std::erase_if(marks.holds, [](const Hold& pin) { return !pin.rules().is_shared; });
   // Files store whole milliseconds.
-  for (Hold& hold : marks.holds) {
-    hold.since = std::chrono::floor<Milliseconds>(hold.since);
-    if (hold.until) hold.until = std::chrono::floor<Milliseconds>(*hold.until);
+  for (Hold& pin : marks.holds) {
+    pin.since = std::chrono::floor<Milliseconds>(pin.since);
+    if (pin.until) pin.until = std::chrono::floor<Milliseconds>(*pin.until);
   }
   return marks;
 }
@@ -49,12 +49,12 @@ Marks Marks::Of(const Brief& backup) {
   return SharedMarksOf(backup);
 }
 
-bool Marks::Has(const Hold& hold) const {
-  return std::ranges::count(holds, hold) > 0;
+bool Marks::Has(const Hold& pin) const {
+  return std::ranges::count(holds, pin) > 0;
 }
 
 bool Marks::IsPinned(WallTime now) const {
-  return std::ranges::any_of(holds, [&](const Hold& hold) { return hold.IsActive(now); });
+  return std::ranges::any_of(holds, [&](const Hold& pin) { return pin.IsActive(now); });
 }
 
 void Marks::ListFields(RecordFields& fields) {
@@ -64,9 +64,9 @@ void Marks::ListFields(RecordFields& fields) {
 
 Marks LocalMarks::ApplyTo(Marks remote, const std::vector<Marks>& history) const {
   std::erase_if(remote.holds,
-                [&](const Hold& hold) { return AnyHas(earlier, hold) && !current.Has(hold); });
-  for (const Hold& hold : current.holds) {
-    if (!remote.Has(hold) && !AnyHas(history, hold)) remote.holds.push_back(hold);
+                [&](const Hold& pin) { return AnyHas(earlier, pin) && !current.Has(pin); });
+  for (const Hold& pin : current.holds) {
+    if (!remote.Has(pin) && !AnyHas(history, pin)) remote.holds.push_back(pin);
   }
   const std::string& reason = current.quarantined;
   if (reason.empty()) {

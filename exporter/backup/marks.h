@@ -1,7 +1,8 @@
 // A backup's pins and quarantine, as shared with destinations.
 //
-// A pin that only the destination has may come from another host, so its absence here does not mean
-// that it was removed. Removals are therefore logged in unpinned.json, which outlives the backup.
+// A pin that only the destination has may come from another host, so its absence locally does not
+// mean that it was removed. Removals are therefore logged in unpinned.json, which outlives the
+// backup.
 #pragma once
 
 #include <string>
@@ -20,7 +21,7 @@ struct Marks {
   // quarantine after a drill.
   static Marks Of(const Manifest& backup);
   static Marks Of(const Brief& backup);
-  bool Has(const Hold& hold) const;
+  bool Has(const Hold& pin) const;
   bool IsPinned(WallTime now) const;
   void ListFields(RecordFields& fields);
   friend bool operator==(const Marks&, const Marks&) = default;
@@ -46,7 +47,7 @@ struct UnpinLog {
   void ListFields(RecordFields& fields) { fields("backups", backups); }
 };
 
-// Call this with the lock for changes, before the manifest is replaced.
+// Call this under LockChanges, before the manifest is replaced.
 Status LogMarksChange(Files& files, const Files::Path& directory, const Manifest& before,
                       const Manifest& after);
 

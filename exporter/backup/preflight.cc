@@ -87,7 +87,7 @@ void ExpectClusterOf(const Manifest& newest, const Files::Path& directory,
                         newest](const etcd::MemberStatus& other) -> Status {
     WARDEN_ASSIGN_OR_RETURN(Lineage lineage, Lineage::Load(env.files, directory));
     if (!lineage.AreRelated(newest.cluster_id, other.cluster_id)) {
-      // This may be a preview, so the chain is stored only together with the backup.
+      // This may be a dry run, so the chain is stored only together with the backup.
       WARDEN_ASSIGN_OR_RETURN(RestoreChain chain,
                               FetchRestoreChainCached(cluster, other.cluster_id, newest, env));
       lineage = ExtendLineage(lineage, std::move(chain));

@@ -1,4 +1,4 @@
-// The checks that a backup job and its preview share.
+// The checks that a backup job and its dry run share.
 #pragma once
 
 #include <vector>
@@ -21,7 +21,7 @@ void ExpectClusterOf(const Manifest& newest, const Files::Path& directory,
 Result<std::vector<snapshot::Source>> PreviewSources(etcd::Cluster& cluster,
                                                      const Files::Path& directory, const Env& env);
 
-// The error for a process that holds `directory` and does not respond.
+// The error for a process that has locked `directory` and does not respond.
 Status RequestNotAccepted(const Files::Path& directory);
 
 }  // namespace warden::backup

@@ -8,7 +8,7 @@
 namespace warden::backup {
 namespace {
 
-// One for each quarter of the window, and one before it.
+// The archive pins one base for each quarter of its window, and one before the window.
 constexpr std::uint64_t kArchiveBases = 5;
 
 const config::RetentionRule* FindRuleOfClass(const config::RetentionConfig& retention,

@@ -9,7 +9,7 @@
 namespace warden::backup {
 namespace {
 
-// Checks that neither the file nor its manifest contradicts the user who trusts the backup.
+// Refuses a release if the backup differed from the other members, or if its file is damaged.
 Status CheckReleasable(Files& files, const Files::Path& directory, const Manifest& backup,
                        bool has_destinations) {
   if (backup.quarantined.empty()) {
@@ -21,14 +21,14 @@ Status CheckReleasable(Files& files, const Files::Path& directory, const Manifes
                 backup.quarantined + "), so verifying the file is not enough to release it",
             "take a new backup"};
   }
-  // Other backups in quarantine were never copied.
+  // Backups that were quarantined for any other reason were never uploaded.
   const bool may_have_copy = has_destinations && backup.failed_drill();
-  const std::string wrong = FindDamage(files, directory, backup);
-  if (wrong.empty()) return {};
+  const std::string damage = FindDamage(files, directory, backup);
+  if (damage.empty()) return {};
   Remedy remedy = "take a new backup";
   if (may_have_copy)
     remedy = {"run ", {"backup fetch", {backup.id}}, " to replace the file with its copy"};
-  return {Code::kDataLoss, "backup " + backup.id + " stays in quarantine: " + wrong, remedy};
+  return {Code::kDataLoss, "backup " + backup.id + " stays in quarantine: " + damage, remedy};
 }
 
 }  // namespace

@@ -10,13 +10,13 @@
 
 namespace warden::backup {
 
-// Reads every byte of the backup. Returns what is wrong with its file, or an empty text.
+// Reads the whole backup, and describes any damage. Returns an empty string if it is intact.
 std::string FindDamage(Files& files, const Files::Path& directory, const Manifest& backup);
 
 struct ReleaseOptions {
   std::string reason;             // one line, which is kept in the notes of the backup
   bool has_destinations = false;  // errors may suggest fetching a copy
-  bool is_preview = false;        // only the checks are made
+  bool is_preview = false;        // only run the checks
 };
 
 // Ends the quarantine of the backup. kFailedPrecondition: it is not in quarantine, or it differed

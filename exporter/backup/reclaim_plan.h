@@ -43,12 +43,12 @@ struct ReclaimStep {
 };
 
 // The first steps that together free `bytes`. Returns none if all possible steps free less: when
-// another program has filled the disk, old backups are worth more than a futile attempt.
-// `backups` has the newest first.
+// another process has filled the disk, old backups are worth more than a futile attempt. `backups`
+// has the newest first.
 std::vector<ReclaimStep> PlanReclaim(const std::vector<Brief>& backups,
                                      const ReclaimOptions& options, std::uint64_t bytes);
 
 // Whether a pin forbids offloading or thinning the backup.
-bool HasBindingPin(const std::vector<Hold>& holds, WallTime now);
+bool HasBindingPin(const std::vector<Hold>& pins, WallTime now);
 
 }  // namespace warden::backup

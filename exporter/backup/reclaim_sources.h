@@ -1,4 +1,5 @@
-// Space that only higher modules can free. The daemon passes these to the backup engine.
+// Interfaces to the space that only higher modules can free. The daemon passes implementations to
+// the backup engine.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +15,8 @@
 namespace warden::backup {
 
 struct OffloadCandidates {
-  // The backups that a destination holds, or is due to get. Deleting one of them is never the
-  // answer to a lack of space, even while it cannot be offloaded yet.
+  // The backups that a destination holds, or is due to get. They are never thinned to free space,
+  // even while they cannot be offloaded yet.
   std::set<std::string> ids = {};
   // Copies have vanished or were damaged, for example by a lifecycle rule.
   bool has_lost_copies = false;
@@ -57,7 +58,7 @@ class ArchiveWindow {
 
 // Each may be empty.
 struct ReclaimSources {
-  std::function<void(const std::stop_token&)> clear_scratch = {};  // what crashed work has left
+  std::function<void(const std::stop_token&)> clear_scratch = {};  // deletes leftovers of crashes
   std::shared_ptr<Offloader> offloader = {};
   std::weak_ptr<ArchiveWindow> archive = {};  // weak, because the archive refers to the worker
 };

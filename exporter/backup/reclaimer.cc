@@ -178,7 +178,7 @@ Result<std::vector<ReclaimStep>> Reclaimer::Plan(const disk::Space& space) {
 // Only a fresh backup is certain to be the last one. Judged by the date, a clock step would look
 // like a loss, and without room no further backup could disprove it.
 Status Reclaimer::CheckLossBeforeFirstStep() const {
-  if (occasion_ == Occasion::kBeforeSnapshot) return {};  // the caller has asked the member
+  if (occasion_ == Occasion::kBeforeSnapshot) return {};  // the caller has queried the member
   if (occasion_ == Occasion::kAfterBackup) {
     return UpdateLossRecord(context_.env.files, context_.directory, context_.env.clock.Now(),
                             context_.config.manifest_key_file);
@@ -189,7 +189,7 @@ Status Reclaimer::CheckLossBeforeFirstStep() const {
   return CheckNoLoss(context_, newest->cluster_id, newest->revision.value_or(0));
 }
 
-// Asked before each step, because an offload can take minutes.
+// Called before each step, because an offload can take minutes.
 Status Reclaimer::CheckMayTake(const ReclaimStep& step) const {
   Files& files = context_.env.files;
   WARDEN_RETURN_IF_ERROR(CheckRetentionMayDelete(files, context_.directory));

@@ -1,5 +1,6 @@
-// Carries out reclaim_plan.h, and enforces the rules of its policy that depend on the moment: no
-// history is given up during trouble, after a refused offload, or once deleting has freed nothing.
+// Carries out reclaim_plan.h, and enforces the rules of its policy that depend on the current
+// state: no history is given up during trouble, after a refused offload, or once deleting has freed
+// nothing.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +14,7 @@
 
 namespace warden::backup {
 
-// Made for one attempt to free space. `context` must outlive it.
+// Create one for each attempt to free space. `context` must outlive it.
 class Reclaimer {
  public:
   enum class Occasion { kPeriodic, kAfterBackup, kBeforeSnapshot };
@@ -46,7 +47,7 @@ class Reclaimer {
   std::set<std::string> not_offloadable_;
   bool is_destination_down_ = false;
   bool has_unmeasured_cut_ = false;
-  Status refusal_;  // of a safe step, or of the archive
+  Status refusal_;  // the first error from an offload, or from listing the archive's cuts
 };
 
 }  // namespace warden::backup

@@ -52,7 +52,7 @@ std::optional<double> EstimateHistoryShare(const Manifest& backup) {
   const auto bytes = static_cast<double>(JsonCount(keys, "bytes"));
   if (bytes == 0 || !keys.contains("update_bytes")) return std::nullopt;
   const double share = static_cast<double>(JsonCount(keys, "update_bytes")) / bytes;
-  // The size of deleted values is unknown, so with many deletions a small share proves nothing.
+  // The size of deleted values is unknown, so with many deletions a small share is inconclusive.
   if (share < 0.5 && JsonCount(keys, "tombstones") > JsonCount(keys, "live")) return std::nullopt;
   return share;
 }

@@ -1,4 +1,4 @@
-// The size of the database by resource of Kubernetes, from a manifest. Pure.
+// Breaks a database's size down by Kubernetes resource, using a backup's manifest. Pure.
 #pragma once
 
 #include <cstdint>
@@ -13,16 +13,17 @@
 namespace warden::backup {
 
 struct ResourceSize {
-  std::uint64_t keys = 0;   // that are alive
-  std::uint64_t bytes = 0;  // of keys and values, with old values
+  std::uint64_t keys = 0;   // live keys only
+  std::uint64_t bytes = 0;  // keys and values, including old revisions
 };
 
-// By kubernetes::PublicNameOf. A manifest has only the largest prefixes, so there are few names.
+// The result is keyed by kubernetes::PublicNameOf. A manifest has only the largest prefixes, so
+// there are few names.
 std::map<std::string, ResourceSize> SumByResource(const Manifest& backup,
                                                   const std::vector<std::string>& named_prefixes);
 
-// A sentence about the largest resource, without its full stop. Empty if no resource with a
-// public name is the largest.
+// Returns a sentence about the largest resource, without a final period. Returns an empty string if
+// the largest part has no public name.
 std::string DescribeLargest(const Manifest& backup, const std::vector<std::string>& named_prefixes,
                             WallTime now);
 

@@ -1,4 +1,4 @@
-// A note of a manifest that every restore plan must show as a risk: "RISK subject: text".
+// Encodes risks as manifest notes, "RISK subject: text", which every restore plan must show.
 #pragma once
 
 #include <string>

@@ -19,14 +19,14 @@ Files::Path QuarantinePath(const Files::Path& path) {
 }
 
 Status CheckPath(Files& files, const SaveOptions& options) {
-  WARDEN_ASSIGN_OR_RETURN(const auto there, IfPresent(files.Stat(options.path)));
-  if (!there) return files.Stat(options.path.parent_path()).status();
+  WARDEN_ASSIGN_OR_RETURN(const auto existing, IfPresent(files.Stat(options.path)));
+  if (!existing) return files.Stat(options.path.parent_path()).status();
   const std::string path = options.path.string();
   if (!options.overwrites) {
     return {Code::kAlreadyExists, path + ": the file already exists",
             "add --overwrite, or choose another file name"};
   }
-  if (there->is_regular) return {};
+  if (existing->is_regular) return {};
   return {Code::kAlreadyExists,
           path + ": only a regular file can be overwritten, not a link or directory",
           "choose another file name"};
@@ -87,7 +87,7 @@ std::vector<std::string> DescribeUnreachable(const etcd::ClusterView& view,
 Status CheckSaveTarget(Files& files, const SaveOptions& options) {
   WARDEN_RETURN_IF_ERROR(CheckPath(files, options));
   const Files::Path quarantined = QuarantinePath(options.path);
-  // A job with a fixed name must go on after one of its snapshots went into quarantine.
+  // A recurring job with a fixed file name must keep working after one snapshot was quarantined.
   const auto exists = Exists(files, quarantined).IgnoreError("RenameNew never replaces it");
   if (options.overwrites || exists != true) return {};
   return {Code::kAlreadyExists, quarantined.string() + ": the file already exists",
@@ -159,7 +159,7 @@ Result<snapshot::Taken> StreamSnapshot(
   WARDEN_ASSIGN_OR_RETURN(const auto sources, snapshot::FindSources(context, deadline));
   Status failure;
   bool has_written = false;
-  const auto pass_on = [&](std::span<const std::byte> bytes) {
+  const auto forward = [&](std::span<const std::byte> bytes) {
     has_written = true;
     return write(bytes);
   };
@@ -167,7 +167,7 @@ Result<snapshot::Taken> StreamSnapshot(
     if (!failure.ok()) progress.Note(failure.message());
     snapshot::Context measured = context;
     measured.meter = progress.Measure("snapshot");
-    snapshot::TakeOutcome outcome = snapshot::Relay(measured, source, pass_on, deadline);
+    snapshot::TakeOutcome outcome = snapshot::Relay(measured, source, forward, deadline);
     if (outcome.taken) return *std::move(outcome.taken);
     failure = outcome.error.status.WithContext("snapshot from " + source.endpoint.url);
     if (has_written) break;

@@ -1,5 +1,5 @@
-// Saves a verified snapshot to a file outside of any catalogue, together with its member list,
-// or passes a snapshot on as a stream.
+// Saves a verified snapshot and its member list outside the backup directory, or streams a snapshot
+// to the caller.
 #pragma once
 
 #include <functional>
@@ -33,29 +33,30 @@ struct SaveResult {
   std::optional<SavedFile> file = std::nullopt;  // also set for a file in quarantine
 };
 
-// Fails if the directory does not exist, or if the path or its name for the quarantine is taken.
-// With `overwrites`, the path may be a regular file.
+// Fails if the directory does not exist, or if the path or PATH.quarantined is taken. With
+// `overwrites`, the path may be a regular file.
 Status CheckSaveTarget(Files& files, const SaveOptions& options);
 
-// kAlreadyExists means that `options.path` is taken. If the voters have other data, the snapshot is
-// saved as PATH.quarantined, replaces no file, and the status is kDataLoss. `context.voters`, if
-// set, is extended to all members, so that they attest a snapshot from a single endpoint.
+// kAlreadyExists means that `options.path` is taken. If the hashes show inconsistent data, the
+// snapshot is saved as PATH.quarantined, replaces no file, and the status is kDataLoss.
+// `context.voters`, if set, is extended to all members, so that they attest a snapshot from a
+// single endpoint.
 SaveResult SaveSnapshot(const SaveOptions& options, const snapshot::Context& context,
                         const Deadline& deadline);
 
 struct SaveAllResult {
   std::vector<SavedFile> files;
-  std::vector<std::string> unreachable;  // one line for each member that was not asked
+  std::vector<std::string> unreachable;  // one line for each member that was skipped
   bool is_complete = true;               // every member has a file, and no file is in quarantine
 };
 
-// Saves one file from each member that answers, and needs no quorum: "backup.db" becomes
+// Saves one file from each member that responds, and needs no quorum: "backup.db" becomes
 // "backup.etcd-1.db". Each failed snapshot is a note. Fails if no member can send a snapshot.
 Result<SaveAllResult> SaveAllMembers(const SaveOptions& options, const snapshot::Context& context,
                                      const Deadline& deadline, ProgressSink& progress);
 
 // Passes the snapshot of the best member to `write`. If a member fails before its first byte, the
-// failure is a note and the next member is asked. After the first byte a failure is final, because
+// failure is a note and the next member is tried. After the first byte a failure is final, because
 // the bytes cannot be taken back.
 Result<snapshot::Taken> StreamSnapshot(
     const std::function<Status(std::span<const std::byte>)>& write,

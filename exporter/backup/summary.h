@@ -1,4 +1,4 @@
-// What a directory of backups or of copies has at one time, without the details of each manifest.
+// A point-in-time listing of a directory of backups or copies, without the full manifests.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ struct Summary {
 
   // Sorts `backups`, and sets `stored_bytes` and `by_id`.
   void Arrange();
-  // nullptr: there is no such backup.
+  // Returns nullptr if there is no such backup.
   const Brief* Find(std::string_view id) const;
   // As Listing::OriginalOf.
   const Brief* OriginalOf(const Brief& backup) const;

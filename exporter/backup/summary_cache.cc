@@ -90,7 +90,7 @@ Result<SummaryPtr> SummaryCache::Refresh(Freshness freshness, bool is_maintained
   const SteadyTime now = SystemClock().Steady();
   if (summary_ == nullptr) {
     LoadFile();
-    // A daemon checks all files at once; a command verifies the backup that it uses.
+    // The daemon checks all files immediately. A command only verifies the backup that it uses.
     files_read_ = is_maintained ? now - kFilesInterval : now;
   }
   const bool checks_all = freshness == Freshness::kFiles ||
@@ -100,7 +100,7 @@ Result<SummaryPtr> SummaryCache::Refresh(Freshness freshness, bool is_maintained
     const bool is_recent = freshness == Freshness::kRecent && now - names_read_ < kNamesInterval;
     if (is_recent || IsUnchanged(listed_)) return summary_;
   }
-  // A change can leave the version of the directory as it is, but only within the same second.
+  // Two changes within the same second can leave the directory with the same version.
   const Result<DirectoryEntry> directory = files_.Stat(directory_ / ".");
   const std::uint64_t version = directory.ok() ? directory->version : 0;
   const bool has_settled =
@@ -129,8 +129,8 @@ void SummaryCache::LoadFile() {
   summary_ = std::move(loaded);
 }
 
-Result<Brief> SummaryCache::Look(const std::string& id, const DirectoryEntry& manifest,
-                                 bool is_trusted) {
+Result<Brief> SummaryCache::LoadBrief(const std::string& id, const DirectoryEntry& manifest,
+                                      bool is_trusted) {
   const Brief* known = summary_->Find(id);
   if (is_trusted && known != nullptr && known->inode == manifest.inode && known->inode != 0 &&
       known->local.form == LocalForm::kPlain) {
@@ -167,7 +167,7 @@ Status SummaryCache::Scan(bool checks_all) {
   const auto take = [&](const std::string& id, const DirectoryEntry& manifest, bool has_snapshot) {
     const bool is_trusted = !checks_all && next->backups.size() >= kNewestWatched &&
                             (has_snapshot || stored_ == Stored::kCopies);
-    WARDEN_ASSIGN_OR_RETURN(Brief brief, Look(id, manifest, is_trusted));
+    WARDEN_ASSIGN_OR_RETURN(Brief brief, LoadBrief(id, manifest, is_trusted));
     next->backups.push_back(std::move(brief));
     return Status();
   };
@@ -180,11 +180,11 @@ Status SummaryCache::Scan(bool checks_all) {
                        (good == next->backups.end() || summary_->newest_good);
   if (is_same) return {};
   if (good != next->backups.end()) {
-    Result<Manifest> whole = ReadManifest(files_, directory_, good->id);
+    Result<Manifest> complete = ReadManifest(files_, directory_, good->id);
     // A backup that was deleted just now is missing in the next summary.
-    is_current_ = is_current_ && whole.ok();
-    if (!whole.ok() && whole.error().code() != Code::kNotFound) return whole.error();
-    next->newest_good = whole.ok() ? *std::move(whole) : good->Expand();
+    is_current_ = is_current_ && complete.ok();
+    if (!complete.ok() && complete.error().code() != Code::kNotFound) return complete.error();
+    next->newest_good = complete.ok() ? *std::move(complete) : good->Expand();
     next->newest_good->local = good->local;
   }
   summary_ = std::move(next);
@@ -215,21 +215,21 @@ Result<Listing> ListAbridged(Files& files, const Files::Path& directory, Stored 
   std::set<std::uint32_t> member_lists;
   for (std::size_t i = 0; i < listing.backups.size(); ++i) {
     if (!member_lists.insert(summary->backups[i].members_digest).second) continue;
-    Result<Manifest> whole = Complete(files, directory, listing.backups[i]);
-    if (whole.ok()) listing.backups[i] = *std::move(whole);
+    Result<Manifest> complete = Complete(files, directory, listing.backups[i]);
+    if (complete.ok()) listing.backups[i] = *std::move(complete);
   }
   return listing;
 }
 
 Result<Manifest> Complete(Files& files, const Files::Path& directory, const Manifest& manifest) {
   if (!manifest.is_abridged) return manifest;
-  WARDEN_ASSIGN_OR_RETURN(Manifest whole, ReadManifest(files, directory, manifest.id));
-  whole.local = manifest.local;
-  const bool is_same = whole.revision == manifest.revision &&
-                       whole.cluster_id == manifest.cluster_id &&
-                       whole.quarantined == manifest.quarantined &&
-                       whole.verification_level == manifest.verification_level;
-  if (is_same) return whole;
+  WARDEN_ASSIGN_OR_RETURN(Manifest complete, ReadManifest(files, directory, manifest.id));
+  complete.local = manifest.local;
+  const bool is_same = complete.revision == manifest.revision &&
+                       complete.cluster_id == manifest.cluster_id &&
+                       complete.quarantined == manifest.quarantined &&
+                       complete.verification_level == manifest.verification_level;
+  if (is_same) return complete;
   return Status(Code::kDataLoss, "the manifest of backup " + manifest.id +
                                      " has changed since the backup was chosen");
 }

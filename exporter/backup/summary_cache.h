@@ -1,8 +1,8 @@
 // Keeps the summary of a directory up to date, and reads only the manifests that have changed.
 //
-// The files stay the truth. A large summary is also stored in the file `.summary`, so that the next
-// process need not read all manifests. Each entry there names the version of its manifest, and
-// counts only while the manifest has this version. The file can be deleted at any time.
+// The manifests remain the source of truth. A large summary is also stored in `.summary`, so that
+// the next process need not read them all. Each entry records the version of its manifest, and is
+// valid only for that version. The file can be deleted at any time.
 #pragma once
 
 #include <cstddef>
@@ -18,7 +18,7 @@
 
 namespace warden::backup {
 
-// In a directory with so many backups, some changes are noticed later.
+// From this many backups on, some changes are noticed with a delay (see Freshness).
 inline constexpr std::size_t kManyBackups = 200;
 inline constexpr Seconds kNamesInterval{60};
 inline constexpr Seconds kFilesInterval{600};
@@ -43,13 +43,13 @@ class SummaryCache {
   SummaryCache(Files& files, Files::Path directory, Stored stored)
       : files_(files), directory_(std::move(directory)), stored_(stored) {}
 
-  // Returns the same pointer while nothing changes. Fails as ListBackups; but a missing directory
-  // of copies is empty.
+  // Returns the same pointer while nothing changes. Fails like ListBackups, except that a missing
+  // directory of copies is empty.
   Result<SummaryPtr> Read(Freshness freshness) WARDEN_EXCLUDES(mutex_);
-  // Makes the next Read look at the names. Call it after a change of the directory.
+  // Makes the next Read list the directory again. Call it after changing the directory.
   void Expire() WARDEN_EXCLUDES(mutex_);
-  // For the daemon: writes `.summary` from now on. Without this file, reads the directory at once,
-  // and returns true.
+  // Makes the cache write `.summary` from now on, which only the daemon does. If that file is
+  // missing, reads the directory immediately, and returns true if that succeeds.
   bool Maintain() WARDEN_EXCLUDES(mutex_);
 
  private:
@@ -63,7 +63,7 @@ class SummaryCache {
   bool IsUnchanged(const std::vector<Watched>& files) const;
   void LoadFile();
   Status Scan(bool checks_all);
-  Result<Brief> Look(const std::string& id, const DirectoryEntry& manifest, bool is_trusted);
+  Result<Brief> LoadBrief(const std::string& id, const DirectoryEntry& manifest, bool is_trusted);
   void WatchNewest();
 
   Files& files_;

@@ -75,8 +75,8 @@ bool AnyExplains(const Restores& restores, const DataMark& before, const DataMar
   });
 }
 
-void UseUpExpectations(const std::optional<DataMark>& before, const DataMark& found,
-                       bool is_explained, Restores& restores) {
+void ConsumeExpectations(const std::optional<DataMark>& before, const DataMark& found,
+                         bool is_explained, Restores& restores) {
   const bool has_changed = is_explained && before && diagnosis::FindLoss(*before, found);
   for (RestoredCluster& each : restores) {
     RestoreProgress& progress = each.progress.value();
@@ -161,7 +161,7 @@ Result<bool> NoteRunning(Files& files, const Files::Path& directory,
   }
   WARDEN_RETURN_IF_ERROR(ChangeRestores(files, directory, [&](Restores& restores) {
     WARDEN_RETURN_IF_ERROR(AddLegacyProgress(files, directory, false, restores));
-    UseUpExpectations(origin, found, is_explained, restores);
+    ConsumeExpectations(origin, found, is_explained, restores);
     return Status();
   }));
   return is_explained;
@@ -185,7 +185,7 @@ Status NoteSnapshot(Files& files, const Files::Path& directory, const DataMark& 
   WARDEN_ASSIGN_OR_RETURN(const bool is_explained, NoteRunning(files, directory, last.mark, found));
   if (is_explained || !last.mark || last.mark->cluster_id == found.cluster_id) return {};
 
-  // The daemon may have seen the same restore meanwhile, and used up its record.
+  // The daemon may have seen the same restore meanwhile, and consumed its expectation.
   WARDEN_ASSIGN_OR_RETURN(record, LoadLossRecord(files, directory));
   if (record.loss || (record.baseline && record.baseline->cluster_id == found.cluster_id)) {
     return {};

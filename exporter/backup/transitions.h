@@ -1,9 +1,9 @@
-// Decides which changes of a cluster's history are intended, and therefore no data loss.
+// Decides which changes of a cluster's history are intended, and therefore not data loss.
 //
 // Only a record can excuse a change, and it does so once. A restore makes the backup directory
 // expect the new cluster, and an undo makes it expect the cluster that the restore replaced. The
-// first sight of that cluster uses the expectation up, however much later that is. If the cluster
-// has the expected revision, it becomes the baseline for later comparisons (loss_record.h).
+// first observation of that cluster consumes the expectation, however much later that is. If the
+// cluster has the expected revision, it becomes the baseline for later comparisons (loss_record.h).
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ Result<bool> IsExpected(Files& files, const Files::Path& directory,
 // Whether NoteRunning has anything to do for this cluster.
 bool AwaitsCluster(const Lineage& lineage, std::uint64_t cluster_id);
 
-// Uses up the expectations for the cluster `found`, which was just seen running. Returns whether
+// Consumes the expectations for the cluster `found`, which was just seen running. Returns whether
 // one of them explains it, which also ends a recorded loss. `before` is the previous observation.
 Result<bool> NoteRunning(Files& files, const Files::Path& directory,
                          const std::optional<diagnosis::DataMark>& before,

@@ -13,12 +13,12 @@
 
 namespace warden::backup {
 
-// A hash mismatch, until a later backup shows that the members agree. For a day, also a mass
-// deletion, a restore, or the preparation of one. `backups` has the newest first.
+// Reports a hash mismatch until a later backup shows that the members agree. Reports a mass
+// deletion, a restore or the preparation of one for a day. `backups` has the newest first.
 std::string FindRecordedTrouble(const std::vector<Brief>& backups, const Lineage& lineage,
                                 WallTime now);
 
-// A CORRUPT alarm.
+// Reports a CORRUPT alarm.
 std::string FindTrouble(const etcd::MemberStatus& member);
 // The same for every member. If none responds, trouble cannot be ruled out.
 std::string FindTrouble(const etcd::ClusterView& view);

@@ -18,7 +18,7 @@ class ClientTest : public WorkerTest {
   Result<Job> RunClient() {
     return RunJob({.trigger = {.kind = TriggerKind::kManual}}, options_, context_, progress_);
   }
-  // Holds the catalogue and never looks for requests.
+  // Locks the backup directory, and never polls for requests.
   void OpenStuckWorker() { worker_ = *Worker::Open("prod", kDirectory, settings_, context_); }
 
   FakeCluster own_cluster_;

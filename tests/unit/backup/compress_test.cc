@@ -62,7 +62,7 @@ TEST_F(CompressTest, ListingsShowTheFormAndTheRealSize) {
   }
 }
 
-TEST_F(CompressTest, TheBackupSurvivesEveryFault) {
+TEST_F(CompressTest, TheBackupSurvivesEveryFileError) {
   const FaultLoop loop{.prepare = [](Files& files) { StoreVerified(files, kDirectory, 1); },
                        .act = [&](Files& files) { return Compress(files); },
                        .check =

@@ -1,4 +1,4 @@
-// The rules of the thinning policy that depend on the moment. reclaim_plan_test.cc has the others.
+// Tests the thinning rules that depend on the current state. reclaim_plan_test.cc has the others.
 #include "exporter/backup/housekeeper.h"
 
 #include <gtest/gtest.h>
@@ -41,7 +41,8 @@ struct ScriptedWindow final : ArchiveWindow {
   int cuts_made = 0;
 };
 
-// Six hourly backups, of which the two newest are indispensable and the oldest is the spread's.
+// Six hourly backups, of which the two newest are indispensable and the oldest belongs to the
+// spread.
 class HousekeeperTest : public ::testing::Test {
  protected:
   static constexpr std::uint64_t kFileBytes = 4096 + 32;
@@ -150,7 +151,7 @@ TEST_F(HousekeeperTest, APreviewDoesNotPredictARefusalThatUnmeasuredStepsCouldPr
   EXPECT_EQ(Remaining(), "012345");
 }
 
-TEST_F(HousekeeperTest, DuringACorruptAlarmOnlyQuarantinedSnapshotsGo) {
+TEST_F(HousekeeperTest, DuringACorruptAlarmOnlyQuarantinedSnapshotsAreDeleted) {
   member_.alarms = {{.member_id = 1, .type = etcd::AlarmType::kCorrupt}};
   live_trouble_ = "corrupt";
   for (const std::size_t n : {4U, 5U}) {
@@ -191,7 +192,7 @@ TEST_F(HousekeeperTest, ARestorePausesThinningForADay) {
   ExpectThinningResumes();
 }
 
-TEST_F(HousekeeperTest, SoDoMassDeletionsPlansAndAdoptions) {
+TEST_F(HousekeeperTest, MassDeletionsPlansAndAdoptionsPauseThinning) {
   for (const PinKind kind : {PinKind::kMassDeletion, PinKind::kNearDeletion, PinKind::kAssembled,
                              PinKind::kRestorePlan, PinKind::kOldHistory}) {
     SCOPED_TRACE(RulesOf(kind).name);

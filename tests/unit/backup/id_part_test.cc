@@ -5,7 +5,7 @@
 namespace warden::backup {
 namespace {
 
-TEST(IdPart, BeginsAnIdOrItsRandomEnd) {
+TEST(IdPart, IsAPrefixOfAnIdOrOfItsRandomSuffix) {
   for (const char* part : {"3fa9", "3fa9c1d2", "20261123T10", "20261123T101500042Z-3f"}) {
     EXPECT_TRUE(IsIdPart(part)) << part;
   }
@@ -15,7 +15,7 @@ TEST(IdPart, BeginsAnIdOrItsRandomEnd) {
   }
 }
 
-TEST(IdPart, NamesOnlyOneBackup) {
+TEST(IdPart, MustMatchOnlyOneBackup) {
   const std::vector<std::string> ids = {"20261123T101500042Z-3fa9c1d2",
                                         "20261124T101500042Z-3fa90000"};
   EXPECT_EQ(*CompleteId("3fa9c", ids), ids[0]);

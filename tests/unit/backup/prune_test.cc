@@ -1,4 +1,4 @@
-// Which files remain after a prune. retention_test.cc covers the rules themselves.
+// Tests which files remain after a prune. retention_test.cc covers the rules themselves.
 #include "exporter/backup/prune.h"
 
 #include <gtest/gtest.h>
@@ -79,8 +79,8 @@ TEST_F(PruneTest, KeepsABackupThatIsPinnedAfterTheDecision) {
   bool is_pinned = false;
   files_.FailWhere([&](testing::FileOperation operation, const Files::Path& /*path*/) {
     if (operation == testing::FileOperation::kLock && !std::exchange(is_pinned, true)) {
-      const Hold hold{.by = "manual", .since = kNow, .until = {}, .reason = "audit"};
-      EXPECT_TRUE(Pin(disk_, kDirectory, ids_[1], hold).ok());
+      const Hold pin{.by = "manual", .since = kNow, .until = {}, .reason = "audit"};
+      EXPECT_TRUE(Pin(disk_, kDirectory, ids_[1], pin).ok());
     }
     return false;
   });

@@ -89,7 +89,7 @@ TEST_F(ReclaimPlanTest, RequestedBackupsGoBeforeScheduledOnes) {
   EXPECT_EQ(Plan(200), "delete e; delete b; ");
 }
 
-TEST_F(ReclaimPlanTest, TheSpreadLeavesOnlyForADestinationThatKeepsItsCopies) {
+TEST_F(ReclaimPlanTest, TheSpreadIsOffloadedOnlyToADestinationThatKeepsItsCopies) {
   for (char id = 'a'; id <= 'f'; ++id) Backup(id).created -= std::chrono::days(2 * ('g' - id));
   // c is eight days old, and f two. d is the next to be a week old.
   EXPECT_EQ(Plan(400), "delete a; delete b; delete e; delete d; ");

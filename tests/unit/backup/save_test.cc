@@ -44,7 +44,7 @@ TEST_F(SaveTest, KeepsTheSnapshotIfTheMemberListCannotBeStored) {
   EXPECT_TRUE(Exists("a.db"));
 }
 
-TEST_F(SaveTest, PutsASnapshotThatTheVotersContradictInQuarantine) {
+TEST_F(SaveTest, QuarantinesASnapshotThatTheVotersContradict) {
   SayHash(1);
   EXPECT_EQ(SaveSnapshot({.path = path_}, context_, deadline_).status.code(), Code::kDataLoss);
   EXPECT_TRUE(Exists("a.db.quarantined"));
@@ -68,7 +68,7 @@ TEST_F(SaveTest, OverwritesAFileOnlyByASnapshotThatIsNotContradicted) {
   EXPECT_TRUE(CheckSaveTarget(real_files_, options).ok());
 }
 
-TEST_F(SaveTest, OverwritesNoLink) {
+TEST_F(SaveTest, NeverOverwritesALink) {
   std::filesystem::create_symlink(directory_.Write("other.db", "other"), path_);
   const SaveResult saved = SaveSnapshot({.path = path_, .overwrites = true}, context_, deadline_);
   EXPECT_EQ(saved.status.code(), Code::kAlreadyExists);

@@ -1,4 +1,4 @@
-// The summary of a real directory. ListBackups, which reads every manifest, is the judge.
+// Tests the summary of a real directory against ListBackups, which reads every manifest.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -69,7 +69,7 @@ TEST_F(SummaryTest, ReadsOnlyManifestsThatHaveChanged) {
   EXPECT_EQ(files_.manifests_read, 2) << "for its brief, and as the newest backup";
 }
 
-TEST_F(SummaryTest, FollowsWhatAPersonDoes) {
+TEST_F(SummaryTest, NoticesManualChanges) {
   ASSERT_TRUE(IsRight(cache_, Freshness::kRecent));
   std::filesystem::resize_file(dir_ / all_.back().file, 10);
   EXPECT_TRUE(IsRight(cache_, Freshness::kRecent)) << "the newest backup is cut short";
@@ -84,7 +84,7 @@ TEST_F(SummaryTest, FollowsWhatAPersonDoes) {
   EXPECT_TRUE(IsRight(cache_, Freshness::kFiles));
 }
 
-TEST_F(SummaryTest, ItsFileSparesTheNextProcessTheManifests) {
+TEST_F(SummaryTest, TheNextProcessReadsTheCacheFileInsteadOfTheManifests) {
   EXPECT_TRUE(cache_.Maintain());
   all_[5].quarantined = "a drill has found damage";
   ASSERT_TRUE(WriteManifest(files_, dir_.path(), all_[5]).ok());
