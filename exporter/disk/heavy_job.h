@@ -22,7 +22,7 @@ inline constexpr std::uint64_t kHeavyBytes = std::uint64_t{16} << 20;
 
 struct HeavyJob {
   Files::Path directory;
-  std::uint64_t bytes = 0;  // that it reads or writes
+  std::uint64_t bytes = 0;  // how much the job reads or writes
   Urgency urgency = Urgency::kBackground;
   // Polled while the job waits. True makes it urgent, because an urgent job is queued behind it.
   std::function<bool()> is_awaited = {};
@@ -31,7 +31,8 @@ struct HeavyJob {
 // Held while a job uses the disk. Destroy it before waiting for the network.
 class Turn {
  public:
-  // Waits in real time, for at most a quarter of the time until the deadline, or until its stop.
+  // Waits in real time, for at most a quarter of the time until the deadline, or until it is
+  // stopped.
   Turn(Files& files, const HeavyJob& job, const Deadline& deadline);
   ~Turn();
   Turn(const Turn&) = delete;
@@ -54,7 +55,7 @@ std::invoke_result_t<Work> RunBulk(std::uint64_t bytes, const Work& work) {
   return *std::move(result);
 }
 
-// RunBulk during a turn.
+// Waits for a turn, and then calls RunBulk.
 template <typename Work>
 std::invoke_result_t<Work> RunHeavy(Files& files, const HeavyJob& job, const Deadline& deadline,
                                     const Work& work) {

@@ -13,13 +13,13 @@
 
 namespace warden::disk {
 
-// Kept above the floor for what is too small to ask for: manifests, job files and the like.
+// Extra room above the floor for writes too small to reserve, such as manifests and job files.
 inline constexpr std::uint64_t kMarginBytes = std::uint64_t{16} << 20;
 
 struct Space {
   std::uint64_t free_bytes = 0;
   std::uint64_t capacity_bytes = 0;
-  std::uint64_t reserved_bytes = 0;  // that work in progress has yet to write
+  std::uint64_t reserved_bytes = 0;  // what work in progress has yet to write
   bool is_snapshot_running = false;
 };
 

@@ -13,14 +13,14 @@ namespace warden::disk {
 // The directory must exist.
 Result<Space> MeasureSpace(Files& files, const Files::Path& directory);
 
-// kResourceExhausted, with the figures and a remedy, if the policy refuses the request.
+// Returns kResourceExhausted, with the figures and a remedy, if the policy refuses the request.
 Status CheckSpace(Files& files, const Files::Path& directory, const Request& request);
 
 // The size of a file, or of all files below a directory. Whatever cannot be read counts as 0.
 std::uint64_t MeasureTree(Files& files, const Files::Path& path);
 
-// Keeps `request.bytes` from other work until they are written, or until it is destroyed. A writer
-// that does not know its size reserves nothing and relies on Consume. Not thread-safe.
+// Reserves `request.bytes` until they are written, or until it is destroyed. A writer that does not
+// know its size reserves nothing and relies on Consume. Not thread-safe.
 class Reservation {
  public:
   // `path` is the file or directory that the work fills. Fails as CheckSpace does on its parent.
@@ -30,7 +30,7 @@ class Reservation {
   Reservation(const Reservation&) = delete;
   Reservation& operator=(const Reservation&) = delete;
 
-  // Call this before each write. It fails if the work has outgrown the disk, or if another program
+  // Call this before each write. It fails if the work has outgrown the disk, or if another process
   // has taken the space. Most calls do not access the disk.
   Status Consume(std::uint64_t bytes);
 

@@ -34,7 +34,7 @@ TEST(TurnQueue, RunsOneJobPerDiskAndTheMostUrgentFirst) {
   }
 }
 
-TEST(TurnQueue, JobsPassAHungOneInSingleFile) {
+TEST(TurnQueue, JobsOvertakeAHungJobOneAtATime) {
   TurnQueue queue;
   ASSERT_TRUE(queue.TryStart(queue.Join(1, Urgency::kUrgent, AtSecond(0)), AtSecond(0)));
   const auto first = queue.Join(1, Urgency::kScheduled, AtSecond(0));

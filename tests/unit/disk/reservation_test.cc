@@ -18,7 +18,7 @@ class ReservationTest : public ::testing::Test {
   testing::MemoryFiles files_;
 };
 
-TEST_F(ReservationTest, KeepsWhatIsNotWrittenYetFromOtherWork) {
+TEST_F(ReservationTest, UnwrittenBytesAreUnavailableToOtherWork) {
   files_.SetFreeBytes(kFloor + kMarginBytes + 1'000);
   auto first = Reservation::Make(files_, "/b/first", Upkeep(700));
   ASSERT_TRUE(first.ok());
@@ -38,7 +38,7 @@ TEST_F(ReservationTest, ARefusalReportsTheShortfall) {
   EXPECT_NE(CheckSpace(files_, "/b", Upkeep(25'000)).cause().find("25 kB"), std::string::npos);
 }
 
-TEST_F(ReservationTest, AWriterStopsAboveTheFloorWhileAnotherProgramFillsTheDisk) {
+TEST_F(ReservationTest, AWriterStopsAboveTheFloorWhileAnotherProcessFillsTheDisk) {
   constexpr std::uint64_t kChunk = 32'768;
   for (const std::uint64_t reserved : {0, 80'000'000}) {
     std::uint64_t free_bytes = kFloor + 100'000'000;
