@@ -12,12 +12,13 @@
 namespace warden::upkeep {
 namespace {
 
-constexpr std::size_t kLogHeadBytes = 64UL << 10;
-constexpr const char* kBegunEmpty = "its data is lost, and etcd started with an empty database";
+constexpr std::size_t kWalHeadBytes = 64UL << 10;
+constexpr const char* kStartedEmptyText =
+    "its data is lost, and etcd started with an empty database";
 
-mvcc::HistorySummary SummarizeCluster(const Look& look) {
-  mvcc::HistorySummary cluster{.cluster_id = etcd::MainClusterId(look.view)};
-  for (const auto& [id, endpoint] : etcd::StatusByMember(look.view)) {
+mvcc::HistorySummary SummarizeCluster(const Look& state) {
+  mvcc::HistorySummary cluster{.cluster_id = etcd::MainClusterId(state.view)};
+  for (const auto& [id, endpoint] : etcd::StatusByMember(state.view)) {
     cluster.revision = std::max(cluster.reach(), endpoint->status.value->revision);
     cluster.applied_index =
         std::max(cluster.applied_index.value_or(0), endpoint->status.value->raft_index);
@@ -25,11 +26,12 @@ mvcc::HistorySummary SummarizeCluster(const Look& look) {
   return cluster;
 }
 
-// A member that has bootstrapped a cluster of its own can have taken a few writes under the old
-// cluster id. It knows no other member, but before 3.6 a good database can lack them, too.
-bool IsBegunAnew(const mvcc::Inspection& inspection, const Look& look, std::uint64_t id) {
-  return inspection.revision() < SummarizeCluster(look).reach() / 2 &&
-         !KnowsOthers(inspection.contents.members, look, id);
+// A member that bootstrapped its own cluster may have accepted a few writes under the old cluster
+// ID. Its database lists no other members, but before 3.6 a good database can lack them too, so the
+// revision is checked as well.
+bool WasBootstrappedAgain(const mvcc::Inspection& inspection, const Look& state, std::uint64_t id) {
+  return inspection.revision() < SummarizeCluster(state).reach() / 2 &&
+         !KnowsOthers(inspection.contents.members, state, id);
 }
 
 Result<FoundFault> CompareStopped(const Files::Path& database,
@@ -42,12 +44,13 @@ Result<FoundFault> CompareStopped(const Files::Path& database,
   if (compared.verdict == snapshot::Verdict::kMismatch) {
     return FoundFault{Fault::kDifferent, "its keys differ from the other members"};
   }
-  const std::string keys_are = compared.verdict == snapshot::Verdict::kAttested
-                                   ? "it has the same keys as the others"
-                                   : "its keys could not be compared (" + compared.reason + ")";
+  const std::string comparison_text =
+      compared.verdict == snapshot::Verdict::kAttested
+          ? "it has the same keys as the others"
+          : "its keys could not be compared (" + compared.reason + ")";
   return FoundFault{
       Fault::kStopped,
-      "etcd is not running; its database, WAL and .snap files are intact, and " + keys_are,
+      "etcd is not running; its database, WAL and .snap files are intact, and " + comparison_text,
       "start etcd"};
 }
 
@@ -58,19 +61,19 @@ bool NeedsReplacement(Fault fault) {
          fault == Fault::kLearner || fault == Fault::kNeverStarted || fault == Fault::kRemoved;
 }
 
-bool KnowsOthers(const etcd::MemberList& members, const Look& look, std::uint64_t id) {
+bool KnowsOthers(const etcd::MemberList& members, const Look& state, std::uint64_t id) {
   return std::ranges::any_of(members, [&](const etcd::Member& each) {
-    return each.id != id && look.Find(each.id) != nullptr;
+    return each.id != id && state.Find(each.id) != nullptr;
   });
 }
 
-bool IsDisputed(const Look& look, const collector::HashCheck& check) {
+bool IsDisputed(const Look& state, const collector::HashCheck& check) {
   return !check.mismatched.empty() &&
-         2 * std::ssize(check.agreeing) <= etcd::CountVoters(look.members);
+         2 * std::ssize(check.agreeing) <= etcd::CountVoters(state.members);
 }
 
-FoundFault JudgeHashes(const Look& look, std::uint64_t id, const collector::HashCheck& check) {
-  if (IsDisputed(look, check)) return {Fault::kUnknown, "the members have different data"};
+FoundFault JudgeHashes(const Look& state, std::uint64_t id, const collector::HashCheck& check) {
+  if (IsDisputed(state, check)) return {Fault::kUnknown, "the members have different data"};
   if (std::ranges::count(check.mismatched, id, &etcd::Member::id) > 0) {
     return {Fault::kDifferent, "its data differs from the data of the majority"};
   }
@@ -81,10 +84,10 @@ FoundFault JudgeHashes(const Look& look, std::uint64_t id, const collector::Hash
   std::string text =
       "it responds and has the same data as " + Count(check.agreeing.size() - 1, "other member");
   if (!check.mismatched.empty()) {
-    text += "; " + NameInCommand(look.members, check.mismatched.front()) +
+    text += "; " + NameInCommand(state.members, check.mismatched.front()) +
             " has inconsistent data, so replace that member";
-  } else if (!look.Alarms(etcd::AlarmType::kCorrupt).empty() &&
-             std::ssize(check.agreeing) == etcd::CountVoters(look.members)) {
+  } else if (!state.Alarms(etcd::AlarmType::kCorrupt).empty() &&
+             std::ssize(check.agreeing) == etcd::CountVoters(state.members)) {
     text +=
         "; all voting members agree, so you can clear the CORRUPT alarm with `etcdctl alarm "
         "disarm`";
@@ -107,7 +110,7 @@ Result<LogHead> ReadLogHead(Files& files, const machine::InstalledEtcd& etcd) {
   for (const Files::Path& path : head.files) {
     WARDEN_ASSIGN_OR_RETURN(const auto file, IfPresent(files.Open(path)));
     if (!file) continue;  // a running etcd has purged it
-    std::string bytes(kLogHeadBytes, '\0');
+    std::string bytes(kWalHeadBytes, '\0');
     WARDEN_RETURN_IF_ERROR((*file)->ReadAt(0, std::as_writable_bytes(std::span(bytes))).status());
     head.ids = datadir::ReadWalIds(bytes).IgnoreError("ReadMemberFiles reports a damaged WAL");
     if (!head.ids) continue;
@@ -124,7 +127,8 @@ FoundFault JudgeRejoin(const StoppedData& data, std::uint64_t id, const etcd::Me
         data.history.has_writes() ? Fault::kForeign : Fault::kDataLost,
         "its data belongs to another cluster, " + FormatId(data.history.cluster_id.value_or(0))};
   }
-  if (!data.history.has_writes() && cluster.has_writes()) return {Fault::kDataLost, kBegunEmpty};
+  if (!data.history.has_writes() && cluster.has_writes())
+    return {Fault::kDataLost, kStartedEmptyText};
   if (data.member_id && data.member_id != id) {
     const auto owner = std::ranges::find(members, *data.member_id, &etcd::Member::id);
     if (owner != members.end()) {
@@ -136,7 +140,7 @@ FoundFault JudgeRejoin(const StoppedData& data, std::uint64_t id, const etcd::Me
               "its data belongs to the removed member " + FormatId(*data.member_id)};
     }
   }
-  // Only a leader that has stayed in office remembers what the member had.
+  // Only a leader that has not changed since remembers how much of the log the member had.
   if (has_quorum && data.end && data.end->cause == machine::EndCause::kSetBack) {
     return {Fault::kDataLost,
             "its data was rolled back, so etcd exits with \"" + data.end->message + "\""};
@@ -144,8 +148,8 @@ FoundFault JudgeRejoin(const StoppedData& data, std::uint64_t id, const etcd::Me
   return {Fault::kStopped, ""};
 }
 
-FoundFault JudgeRejoin(const StoppedData& data, std::uint64_t id, const Look& look) {
-  const mvcc::HistorySummary cluster = SummarizeCluster(look);
+FoundFault JudgeRejoin(const StoppedData& data, std::uint64_t id, const Look& state) {
+  const mvcc::HistorySummary cluster = SummarizeCluster(state);
   const mvcc::Break gap = mvcc::FindBreak(data.history, cluster);
   if (data.history.has_writes() &&
       (gap == mvcc::Break::kLowerRevision || gap == mvcc::Break::kLowerIndex)) {
@@ -153,7 +157,7 @@ FoundFault JudgeRejoin(const StoppedData& data, std::uint64_t id, const Look& lo
             "it has writes that the cluster lacks",
             {"choose the data to keep with ", {"recover", {"--dry-run"}}}};
   }
-  return JudgeRejoin(data, id, look.members, cluster, look.Diagnose().has_quorum == true);
+  return JudgeRejoin(data, id, state.members, cluster, state.Diagnose().has_quorum == true);
 }
 
 Result<MemberFiles> ReadMemberFiles(Files& files, const machine::InstalledEtcd& etcd,
@@ -166,18 +170,18 @@ Result<MemberFiles> ReadMemberFiles(Files& files, const machine::InstalledEtcd& 
       snapshot::Verification verified,
       snapshot::VerifyFile(files, database, {.with_digests = false, .stop = stop, .progress = {}}));
   const auto head = ReadLogHead(files, etcd).IgnoreError("the WAL is read below if it matters");
-  const bool lacks_log = head && head->files.empty();
-  // Without a log, etcd does not use its database.
-  const FoundFault no_log{Fault::kDataLost, "its WAL is missing"};
+  const bool lacks_wal = head && head->files.empty();
+  // Without a WAL, etcd does not use its database.
+  const FoundFault no_wal{Fault::kDataLost, "its WAL is missing"};
   if (!verified.ok() || !verified.inspection) {
-    if (lacks_log) return MemberFiles{no_log};
+    if (lacks_wal) return MemberFiles{no_wal};
     // Level 0 findings give advice about snapshot files, which does not apply here.
     const auto& findings = verified.structure.empty() ? verified.meaning : verified.structure;
     std::string finding = "it is empty, truncated or overwritten";
     if (verified.transport.empty() && !findings.empty()) finding = findings.front();
     return MemberFiles{{Fault::kDamaged, database.string() + " is damaged: " + finding}};
   }
-  if (lacks_log) return MemberFiles{no_log, std::move(verified)};
+  if (lacks_wal) return MemberFiles{no_wal, std::move(verified)};
   const Result<datadir::LogState> log = datadir::CheckLogAndSnapshots(
       files, {.data_dir = etcd.data_dir,
               .wal_dir = etcd.wal_dir,
@@ -188,11 +192,11 @@ Result<MemberFiles> ReadMemberFiles(Files& files, const machine::InstalledEtcd& 
   return MemberFiles{{Fault::kDamaged, log.error().message()}, std::move(verified)};
 }
 
-Result<FoundFault> JudgeFiles(const Look& look, std::uint64_t id,
+Result<FoundFault> JudgeFiles(const Look& state, std::uint64_t id,
                               const machine::InstalledEtcd& etcd, const FaultContext& context) {
   const Files::Path database = datadir::DatabaseIn(etcd.data_dir);
   Result<bool> is_locked = context.env.files.IsLocked(database);
-  // An etcd that has lost its data ends soon after each start.
+  // An etcd that has lost its data exits soon after each start.
   while (is_locked.ok() && *is_locked && context.wait())
     is_locked = context.env.files.IsLocked(database);
   if (is_locked.status().code() == Code::kNotFound) {
@@ -204,10 +208,11 @@ Result<FoundFault> JudgeFiles(const Look& look, std::uint64_t id,
   }
   WARDEN_ASSIGN_OR_RETURN(
       const MemberFiles read,
-      ReadMemberFiles(context.env.files, etcd, look.OldestVersion(), context.env.stop));
+      ReadMemberFiles(context.env.files, etcd, state.OldestVersion(), context.env.stop));
   if (!read.database) return read.found;
   const mvcc::Inspection& inspection = *read.database->inspection;
-  if (IsBegunAnew(inspection, look, id)) return FoundFault{Fault::kDataLost, kBegunEmpty};
+  if (WasBootstrappedAgain(inspection, state, id))
+    return FoundFault{Fault::kDataLost, kStartedEmptyText};
   WARDEN_ASSIGN_OR_RETURN(const LogHead head, ReadLogHead(context.env.files, etcd));
   // etcd would apply the committed entries of the WAL when it starts.
   mvcc::HistorySummary history{.revision = inspection.revision(), .applied_index = read.log.commit};
@@ -216,7 +221,7 @@ Result<FoundFault> JudgeFiles(const Look& look, std::uint64_t id,
     history.cluster_id = head.ids->cluster_id;
     data.member_id = head.ids->member_id;
   }
-  FoundFault rejoin = JudgeRejoin(data, id, look);
+  FoundFault rejoin = JudgeRejoin(data, id, state);
   if (rejoin.fault == Fault::kAhead || NeedsReplacement(rejoin.fault)) return rejoin;
   if (read.found.fault != Fault::kStopped) return read.found;
   WARDEN_ASSIGN_OR_RETURN(FoundFault compared, CompareStopped(database, *read.database, context));

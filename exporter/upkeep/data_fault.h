@@ -1,7 +1,7 @@
-// Judges the data of a member: by the hashes of the voters if it answers, and else by its files.
+// Diagnoses a member's data: by comparing hashes if it responds, and otherwise from its files.
 //
-// Only hashes decide who is corrupt. The id in the alarm CORRUPT proves nothing: etcd 3.4 and 3.5
-// raise it with the id 0, and newer versions name a good follower if the leader is corrupt.
+// Only hashes decide which member is corrupt. The ID in a CORRUPT alarm is unreliable: etcd 3.4 and
+// 3.5 report ID 0, and newer versions blame a good follower if the leader is corrupt.
 #pragma once
 
 #include <cstdint>
@@ -23,50 +23,50 @@
 namespace warden::upkeep {
 
 enum class Fault {
-  kNone,          // the member answers and has the data of the others
+  kNone,          // the member responds, and has the same data as the others
   kUnknown,       // its data could not be read or compared
-  kStopped,       // its etcd does not run, and its files pass the checks of a start
-  kSilent,        // its etcd runs and does not answer
-  kAway,          // it does not answer, and its machine is another one
-  kDataLost,      // there is no database or no log, or etcd cannot rejoin with them
-  kDamaged,       // the database, the log or a .snap file is not whole
-  kDifferent,     // the member has other data than the majority
+  kStopped,       // etcd is not running, and its files pass the startup checks
+  kSilent,        // etcd is running but does not respond
+  kAway,          // it does not respond, and is on another host
+  kDataLost,      // the database or the WAL is missing, or etcd cannot rejoin with them
+  kDamaged,       // the database, the WAL or a .snap file is damaged
+  kDifferent,     // its data is inconsistent with the majority
   kForeign,       // its data belongs to another cluster
   kAhead,         // it has writes that the cluster lacks
-  kLearner,       // it never got a vote
+  kLearner,       // it is a learner that was never promoted
   kNeverStarted,  // it was added and has not started
-  kRemoved,       // the cluster does not have it any more
-  kElsewhere,     // the cluster has the member at another address than this machine
+  kRemoved,       // it is no longer in the member list
+  kElsewhere,     // its registered peer URL is not on this host
 };
-// Whether a new member is the remedy. For the others, a start or a look at the log may be enough.
+// Whether the member must be replaced. Otherwise, starting it or checking its log may be enough.
 bool NeedsReplacement(Fault fault);
 
 struct FoundFault {
   Fault fault = Fault::kNone;
-  std::string text;  // for people
+  std::string text;  // human-readable
   Remedy remedy = {};
 };
 
-// What decides about the fault besides the answers of the members. All outlive the call.
+// The inputs of a diagnosis besides the members' responses. All must outlive the call.
 struct FaultContext {
   Env env;
   std::function<collector::HashCheck()> compare_hashes;
-  // Asked while etcd runs and does not answer: waits for a moment, and says whether to look again.
+  // Called while etcd runs but does not respond. Pauses, and returns whether to check again.
   std::function<bool()> wait;
-  // Compares the keys in the database of a stopped member with the voters.
+  // Compares the keys in a stopped member's database with the voting members' keys.
   std::function<snapshot::Attestation(const mvcc::KeySpace& keys, std::int64_t revision)> attest;
   std::function<std::vector<std::string>()> read_etcd_log;
 };
 
-// Whether members differ, and no hash is that of more than half of all voters.
-bool IsDisputed(const Look& look, const collector::HashCheck& check);
+// Whether the hashes differ, and no hash is shared by a majority of the voting members.
+bool IsDisputed(const Look& state, const collector::HashCheck& check);
 
-// The fault of a voter that answers.
-FoundFault JudgeHashes(const Look& look, std::uint64_t id, const collector::HashCheck& check);
+// Diagnoses a voting member that responds.
+FoundFault JudgeHashes(const Look& state, std::uint64_t id, const collector::HashCheck& check);
 
 Files::Path LogDirectoryOf(const machine::InstalledEtcd& etcd);
 
-// Every WAL file starts with the ids of its member, so they survive most damage.
+// Every WAL file starts with the member and cluster IDs, so they survive most damage.
 struct LogHead {
   std::vector<Files::Path> files;  // empty: there is no WAL
   std::optional<datadir::WalIds> ids;
@@ -81,27 +81,27 @@ struct StoppedData {
   std::optional<machine::EtcdEnd> end;
 };
 // Returns kStopped if member `id` can rejoin the cluster with this data. `recover` and `member
-// replace` both decide by it. Pure.
+// replace` both use this. Pure.
 FoundFault JudgeRejoin(const StoppedData& data, std::uint64_t id, const etcd::MemberList& members,
                        const mvcc::HistorySummary& cluster, bool has_quorum);
 // The same against the running cluster, which may also lack writes of the member. Pure.
-FoundFault JudgeRejoin(const StoppedData& data, std::uint64_t id, const Look& look);
+FoundFault JudgeRejoin(const StoppedData& data, std::uint64_t id, const Look& state);
 
-// The files of a member, without regard to its cluster.
+// The condition of a member's files, without comparing them with the cluster.
 struct MemberFiles {
   FoundFault found;                                     // kStopped, kDataLost or kDamaged
-  std::optional<snapshot::Verification> database = {};  // only if it is whole
+  std::optional<snapshot::Verification> database = {};  // only if it is intact
   datadir::LogState log = {};                           // only with kStopped
 };
-// `version` is that of the etcd. Fails if the files cannot be read, or if they change meanwhile.
+// `version` is etcd's version. Fails if the files cannot be read, or if they change meanwhile.
 Result<MemberFiles> ReadMemberFiles(Files& files, const machine::InstalledEtcd& etcd,
                                     const std::string& version, const std::stop_token& stop);
 
-// The fault of a member of this machine that does not answer. Fails if its files cannot be read.
-Result<FoundFault> JudgeFiles(const Look& look, std::uint64_t id,
+// Diagnoses a member on this host that does not respond. Fails if its files cannot be read.
+Result<FoundFault> JudgeFiles(const Look& state, std::uint64_t id,
                               const machine::InstalledEtcd& etcd, const FaultContext& context);
 
-// Whether `members` has another member of the cluster than `id`.
-bool KnowsOthers(const etcd::MemberList& members, const Look& look, std::uint64_t id);
+// Whether `members` contains a current member of the cluster other than `id`.
+bool KnowsOthers(const etcd::MemberList& members, const Look& state, std::uint64_t id);
 
 }  // namespace warden::upkeep

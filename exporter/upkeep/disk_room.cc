@@ -47,14 +47,14 @@ Finding CheckNeeds(Files& files, const Needs& needs) {
 }  // namespace
 
 Finding CheckRoomToReplace(Files& files, const machine::InstalledEtcd& etcd,
-                           const Files::Path& snapshots, const Look& look) {
+                           const Files::Path& snapshots, const Look& state) {
   std::uint64_t database = 0;
-  for (const MemberSpace& each : MeasureSpace(look.view, look.members, std::nullopt)) {
+  for (const MemberSpace& each : MeasureSpace(state.view, state.members, std::nullopt)) {
     database = std::max(database, each.file_bytes);
   }
   Needs needs;
   if (!etcd.data_dir.empty()) {
-    // etcd reserves the next file of its log in advance.
+    // etcd preallocates its next WAL file.
     needs = {{etcd.data_dir, database},
              {etcd.wal_dir.value_or(etcd.data_dir), 2 * datadir::kWalFileBytes}};
   }

@@ -1,4 +1,4 @@
-// The free disk space that the work on a member needs.
+// Checks that there is enough free disk space to replace or defragment a member.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@ namespace warden::upkeep {
 
 // A replacement keeps the old data, saves a snapshot into `snapshots`, and starts a new etcd.
 Finding CheckRoomToReplace(Files& files, const machine::InstalledEtcd& etcd,
-                           const Files::Path& snapshots, const Look& look);
+                           const Files::Path& snapshots, const Look& state);
 
 // A defragmentation writes the used pages into a second file. The finding is kNotChecked unless the
 // member is one of the installed etcds.

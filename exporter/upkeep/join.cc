@@ -15,21 +15,21 @@ std::string NameInCommand(const etcd::MemberList& members, const etcd::Member& m
 
 std::string InitialCluster(const etcd::MemberList& members, const etcd::Member* old,
                            const std::string& name, const std::vector<std::string>& peer_urls) {
-  std::vector<std::string> places;
+  std::vector<std::string> entries;
   const auto add = [&](const std::string& label, const std::vector<std::string>& urls) {
-    for (const std::string& url : urls) places.push_back(Join({label, url}, "="));
+    for (const std::string& url : urls) entries.push_back(Join({label, url}, "="));
   };
   for (const etcd::Member& each : members) {
     if (&each == old) continue;
     add(each.name == name ? FormatId(each.id) : NameInCommand(members, each), each.peer_urls);
   }
   add(name, peer_urls);
-  return Join(places, ",");
+  return Join(entries, ",");
 }
 
 bool NamesAMember(const std::string& initial_cluster, const etcd::MemberList& members) {
-  return std::ranges::any_of(Split(initial_cluster, ','), [&](std::string_view place) {
-    const std::string_view url = Trim(place.substr(place.find('=') + 1));
+  return std::ranges::any_of(Split(initial_cluster, ','), [&](std::string_view entry) {
+    const std::string_view url = Trim(entry.substr(entry.find('=') + 1));
     return std::ranges::any_of(members, [&](const etcd::Member& member) {
       return std::ranges::count(member.peer_urls, url) > 0;
     });

@@ -1,4 +1,4 @@
-// The settings with which a new member joins a cluster. Pure.
+// Builds the settings with which a new member joins a cluster. Pure.
 #pragma once
 
 #include <string>
@@ -8,13 +8,13 @@
 
 namespace warden::upkeep {
 
-// The value of --initial-cluster that names all members, `name` with these peer URLs instead of
-// `old`. Names come from etcd and go into units and commands. So a name with special characters, or
-// one that two members share, is replaced by the id; etcd compares only the URLs of other members.
+// Returns the --initial-cluster value for all members, with `name` at `peer_urls` in place of
+// `old`. Member names come from etcd and end up in units and commands, so a duplicate name or one
+// with special characters is replaced by the ID. etcd compares only the other members' URLs.
 std::string InitialCluster(const etcd::MemberList& members, const etcd::Member* old,
                            const std::string& name, const std::vector<std::string>& peer_urls);
 
-// How a command that is printed for people names the member: by its name, or else by its id.
+// Returns the member's name for use in a suggested command, or its ID if the name is unsuitable.
 std::string NameInCommand(const etcd::MemberList& members, const etcd::Member& member);
 
 // Whether this value of --initial-cluster has the peer URL of one of the members.

@@ -14,7 +14,7 @@ bool HasLocalAddress(const etcd::Member& member, const Env& env);
 
 // Prefers the settings of the installed etcds, and falls back to the addresses. Fails with
 // kInvalidArgument unless exactly one member matches.
-Result<etcd::Member> FindMemberOfThisHost(const Look& look,
+Result<etcd::Member> FindMemberOfThisHost(const Look& state,
                                           const std::vector<machine::InstalledEtcd>& installed,
                                           const Env& env);
 

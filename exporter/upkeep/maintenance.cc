@@ -23,14 +23,14 @@ constexpr Seconds kWindowTransferTimeout{30};
 Status AttemptOrWait(const std::string& goal, const MaintenanceRequest& request,
                      const MemberContext& context, const Membership::Guard& attempt) {
   const Membership membership(context);
-  const Result<Look> look = membership.LookNow();
-  if (request.waits && !look.status().Is(kNeedsLogin)) return membership.Await(goal, attempt);
-  return (look.ok() ? attempt(*look) : look.error()).WithContext(goal);
+  const Result<Look> state = membership.LookNow();
+  if (request.waits && !state.status().Is(kNeedsLogin)) return membership.Await(goal, attempt);
+  return (state.ok() ? attempt(*state) : state.error()).WithContext(goal);
 }
 
-Status CheckCanSpare(const Look& look, const etcd::Member& member,
+Status CheckCanSpare(const Look& state, const etcd::Member& member,
                      const MaintenanceRequest& request) {
-  const int voters = etcd::CountVoters(look.members);
+  const int voters = etcd::CountVoters(state.members);
   if (voters <= 2 && !member.is_learner) {
     return {Code::kAborted,
             fmt::format("stopping {} means downtime, because the cluster has only {}", member.name,
@@ -41,7 +41,7 @@ Status CheckCanSpare(const Look& look, const etcd::Member& member,
                         FormatDuration(request.duration)),
             kMeansDowntime};
   }
-  if (!look.Alarms(etcd::AlarmType::kNoSpace).empty()) {
+  if (!state.Alarms(etcd::AlarmType::kNoSpace).empty()) {
     return {Code::kFailedPrecondition, "etcd cannot store the window during a NOSPACE alarm",
             Remedy("first run ", {"defragment"}), kCannotSpareMember};
   }
@@ -49,15 +49,15 @@ Status CheckCanSpare(const Look& look, const etcd::Member& member,
   std::set<std::string, std::less<>> ignored = {std::string(kVersionsCheck)};
   if (request.ignores_members) ignored.emplace(kMembersCheck);
   return Refuse("the cluster cannot spare " + etcd::Describe(member),
-                FindObstacles(look.view, look.members, member.id), ignored)
+                FindObstacles(state.view, state.members, member.id), ignored)
       .WithReason(kCannotSpareMember);
 }
 
 // With a wrong clock, this host would take an open window for an expired one, or open a window
 // that the other hosts ignore. One other member that agrees is enough.
-Status CheckOwnClock(const Look& look, const etcd::Member& member, const MemberContext& context) {
+Status CheckOwnClock(const Look& state, const etcd::Member& member, const MemberContext& context) {
   std::optional<Seconds> difference;
-  for (const auto& [id, each] : etcd::StatusByMember(look.view)) {
+  for (const auto& [id, each] : etcd::StatusByMember(state.view)) {
     if (id == member.id) continue;
     const etcd::MetricsPage page =
         context.cluster.ReadMetrics(each->endpoint, context.env.After(context.look_timeout));
@@ -74,12 +74,12 @@ Status CheckOwnClock(const Look& look, const etcd::Member& member, const MemberC
           "synchronize it, or run the command on another host", kClockDiffers};
 }
 
-etcd::MaintenanceWindow MakeWindow(const Look& look, const etcd::Member& member, WallTime now,
+etcd::MaintenanceWindow MakeWindow(const Look& state, const etcd::Member& member, WallTime now,
                                    Milliseconds duration) {
   etcd::MaintenanceWindow window{.member_id = member.id, .member = member.name};
   window.started = std::chrono::floor<Seconds>(now);
   window.until = window.started + std::chrono::ceil<Seconds>(duration);
-  const diagnosis::Verdict verdict = look.Diagnose();
+  const diagnosis::Verdict verdict = state.Diagnose();
   for (const diagnosis::MemberVerdict& each : verdict.members) {
     // A partitioned member can be in a term that the cluster never reaches.
     if (!each.is_voter() || !each.works() || !each.status) continue;
@@ -96,16 +96,16 @@ class MaintenanceStart {
                    etcd::MaintenanceStore& store)
       : request_(request), context_(context), store_(store) {}
 
-  Status Attempt(const Look& look, etcd::WorkLock& lock) {
-    WARDEN_ASSIGN_OR_RETURN(outcome_.member, request_.find_member(look));
+  Status Attempt(const Look& state, etcd::WorkLock& lock) {
+    WARDEN_ASSIGN_OR_RETURN(outcome_.member, request_.find_member(state));
     // This check comes before the read, which could not explain a lost quorum.
-    WARDEN_RETURN_IF_ERROR(CheckCanSpare(look, outcome_.member, request_));
+    WARDEN_RETURN_IF_ERROR(CheckCanSpare(state, outcome_.member, request_));
     WARDEN_RETURN_IF_ERROR(Plan().status());
-    WARDEN_RETURN_IF_ERROR(CheckOwnClock(look, outcome_.member, context_));
+    WARDEN_RETURN_IF_ERROR(CheckOwnClock(state, outcome_.member, context_));
     // A backup can take long, so it runs before the window starts and without the lock.
-    WARDEN_RETURN_IF_ERROR(request_.ensure_backup(look).WithCode(Code::kAborted));
+    WARDEN_RETURN_IF_ERROR(request_.ensure_backup(state).WithCode(Code::kAborted));
     if (request_.is_preview) {
-      if (look.Diagnose().leader_id == outcome_.member.id)
+      if (state.Diagnose().leader_id == outcome_.member.id)
         context_.env.progress.Step("would transfer leadership to another member");
       request_.announce(outcome_);
       return {};
@@ -131,13 +131,13 @@ class MaintenanceStart {
   // so the write fails if a window has opened since.
   Result<etcd::StoredWindow> Plan() {
     WARDEN_ASSIGN_OR_RETURN(etcd::StoredWindow previous, store_.Read(Soon()));
-    WARDEN_ASSIGN_OR_RETURN(Look look, Membership(context_).LookNow());
-    etcd::AttachWindow(previous.window, look.view);
-    WARDEN_RETURN_IF_ERROR(look.FindNamed(FormatId(outcome_.member.id)).status());
-    WARDEN_RETURN_IF_ERROR(CheckCanSpare(look, outcome_.member, request_));
-    is_extension_ = look.IsInMaintenance(outcome_.member.id);
+    WARDEN_ASSIGN_OR_RETURN(Look state, Membership(context_).LookNow());
+    etcd::AttachWindow(previous.window, state.view);
+    WARDEN_RETURN_IF_ERROR(state.FindNamed(FormatId(outcome_.member.id)).status());
+    WARDEN_RETURN_IF_ERROR(CheckCanSpare(state, outcome_.member, request_));
+    is_extension_ = state.IsInMaintenance(outcome_.member.id);
     outcome_.window =
-        MakeWindow(look, outcome_.member, context_.env.clock.Now(), request_.duration);
+        MakeWindow(state, outcome_.member, context_.env.clock.Now(), request_.duration);
     return previous;
   }
 
@@ -153,10 +153,10 @@ class MaintenanceStart {
 
   // Success tells a script to stop the member, and the last check can be minutes old by now.
   Status Confirm() const {
-    const Result<Look> look = Membership(context_).LookNow();
+    const Result<Look> state = Membership(context_).LookNow();
     if (context_.env.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
-    WARDEN_RETURN_IF_ERROR(look.status());
-    WARDEN_RETURN_IF_ERROR(CheckCanSpare(*look, outcome_.member, request_));
+    WARDEN_RETURN_IF_ERROR(state.status());
+    WARDEN_RETURN_IF_ERROR(CheckCanSpare(*state, outcome_.member, request_));
     WARDEN_ASSIGN_OR_RETURN(const etcd::StoredWindow stored, store_.Read(Soon()));
     if (!stored.window || stored.window->member_id != outcome_.member.id)
       return {Code::kAborted, "another command has closed the window", "try again", kWindowClosed};
@@ -183,32 +183,32 @@ class MaintenanceStart {
   bool is_extension_ = false;
 };
 
-// A voter serves a linearizable read only after it has applied everything committed before it.
-Status CheckIsBack(const Look& look, const etcd::Member& member, bool waits) {
-  const diagnosis::Verdict verdict = look.Diagnose();
+// A member serves a linearizable read only after applying everything committed before it.
+Status CheckIsBack(const Look& state, const etcd::Member& member, bool waits) {
+  const diagnosis::Verdict verdict = state.Diagnose();
   const diagnosis::MemberVerdict* found = verdict.Find(member.id);
-  std::string fault;
+  std::string problem;
   if (found == nullptr || !found->status) {
-    fault = "is not responding";
+    problem = "is not responding";
   } else if (!found->works()) {
-    fault = found->faults.empty() ? "could not be checked" : found->faults.front();
+    problem = found->faults.empty() ? "could not be checked" : found->faults.front();
   } else if (found->lag > diagnosis::kLagEntries) {
-    fault = fmt::format("is {} raft entries behind", *found->lag);
+    problem = fmt::format("is {} raft entries behind", *found->lag);
   } else {
     return {};
   }
   const Remedy diagnose("", {"status"}, " on its host shows the cause");
-  return {Code::kUnavailable, fmt::format("member {} {}", etcd::Describe(member), fault),
+  return {Code::kUnavailable, fmt::format("member {} {}", etcd::Describe(member), problem),
           waits ? diagnose : Remedy("add --wait if it is still starting; ").Then(diagnose),
           kNotCaughtUp};
 }
 
 }  // namespace
 
-bool IsRecentBackup(const backup::Manifest& backup, const Look& look, WallTime now) {
+bool IsRecentBackup(const backup::Manifest& backup, const Look& state, WallTime now) {
   // An assembled backup is new, but its data is not.
   if (!backup.verified() || backup.is_assembled() || backup.IsFromFuture(now)) return false;
-  return backup.cluster_id == etcd::MainClusterId(look.view) &&
+  return backup.cluster_id == etcd::MainClusterId(state.view) &&
          now - backup.created <= kRecentBackupAge;
 }
 
@@ -216,7 +216,7 @@ Result<MaintenanceOutcome> StartMaintenance(const MaintenanceRequest& request,
                                             const MemberContext& context,
                                             etcd::MaintenanceStore& store, etcd::WorkLock& lock) {
   MaintenanceStart start(request, context, store);
-  const auto attempt = [&](const Look& look) { return start.Attempt(look, lock); };
+  const auto attempt = [&](const Look& state) { return start.Attempt(state, lock); };
   WARDEN_RETURN_IF_ERROR(AttemptOrWait("start maintenance", request, context, attempt));
   return start.outcome();
 }
@@ -225,9 +225,9 @@ Result<MaintenanceOutcome> EndMaintenance(const MaintenanceRequest& request,
                                           const MemberContext& context,
                                           etcd::MaintenanceStore& store) {
   MaintenanceOutcome outcome;
-  const auto attempt = [&](const Look& look) -> Status {
-    WARDEN_ASSIGN_OR_RETURN(outcome.member, request.find_member(look));
-    WARDEN_RETURN_IF_ERROR(CheckIsBack(look, outcome.member, request.waits));
+  const auto attempt = [&](const Look& state) -> Status {
+    WARDEN_ASSIGN_OR_RETURN(outcome.member, request.find_member(state));
+    WARDEN_RETURN_IF_ERROR(CheckIsBack(state, outcome.member, request.waits));
     WARDEN_ASSIGN_OR_RETURN(const etcd::StoredWindow stored,
                             store.Read(context.env.After(context.look_timeout)));
     if (!stored.window || stored.window->member_id != outcome.member.id) return {};

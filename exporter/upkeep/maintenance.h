@@ -31,15 +31,15 @@ struct MaintenanceRequest {
   // Only for StartMaintenance.
   Milliseconds duration{};
   bool ignores_members = false;  // other members may be unhealthy while a quorum remains
-  // Called once the member can be spared, also in a preview. A failure ends the wait.
+  // Called once the member can be spared, also in a dry run. A failure ends the wait.
   std::function<Status(const Look&)> ensure_backup = [](const Look&) { return Status(); };
-  // Called once the window is open, also in a preview. May block until monitoring has seen it.
+  // Called once the window is open, also in a dry run. May block until monitoring has seen it.
   std::function<void(const MaintenanceOutcome&)> announce = [](const MaintenanceOutcome&) {};
 };
 
 // Whether the backup is recent, verified and has the cluster's ID. A rebuilt cluster has the same
 // ID, so the caller must still compare the data.
-bool IsRecentBackup(const backup::Manifest& backup, const Look& look, WallTime now);
+bool IsRecentBackup(const backup::Manifest& backup, const Look& state, WallTime now);
 
 // Replaces the window if the member already has one. Otherwise, a failure leaves no window.
 // `lock` comes from MakeMemberLock.

@@ -18,13 +18,13 @@ using Kind = MemberChange::Kind;
 constexpr std::array kCommandNames = {"member remove", "member add", "member promote",
                                       "member update", "move-leader"};
 
-Result<ChangePlan> PlanAdd(const MemberChange& change, const Look& look) {
+Result<ChangePlan> PlanAdd(const MemberChange& change, const Look& state) {
   const std::string urls = Join(change.peer_urls, ",");
   WARDEN_RETURN_IF_ERROR(Refuse("add " + change.member,
-                                FindObstaclesToAdd(look, change.member, change.peer_urls),
+                                FindObstaclesToAdd(state, change.member, change.peer_urls),
                                 change.ignored));
-  const etcd::Member* added = look.FindAt(change.peer_urls);
-  const std::string cluster = InitialCluster(look.members, added, change.member, change.peer_urls);
+  const etcd::Member* added = state.FindAt(change.peer_urls);
+  const std::string cluster = InitialCluster(state.members, added, change.member, change.peer_urls);
   return ChangePlan{
       .member = {.id = added == nullptr ? 0 : added->id,
                  .name = change.member,
@@ -43,11 +43,11 @@ Result<ChangePlan> PlanAdd(const MemberChange& change, const Look& look) {
           {"member promote", {change.member}}, ".")}};
 }
 
-Result<ChangePlan> PlanRemove(const MemberChange& change, const Look& look,
+Result<ChangePlan> PlanRemove(const MemberChange& change, const Look& state,
                               const etcd::Member& member) {
   const std::string what = "remove " + etcd::Describe(member);
-  WARDEN_RETURN_IF_ERROR(Refuse(what, FindObstaclesToRemove(look, member), change.ignored));
-  const diagnosis::Verdict verdict = look.Diagnose();
+  WARDEN_RETURN_IF_ERROR(Refuse(what, FindObstaclesToRemove(state, member), change.ignored));
+  const diagnosis::Verdict verdict = state.Diagnose();
   const bool works = verdict.Works(member.id);
   const int voters = verdict.voters - (member.is_learner ? 0 : 1);
   const int working = verdict.voters_working - (works && !member.is_learner ? 1 : 0);
@@ -58,7 +58,7 @@ Result<ChangePlan> PlanRemove(const MemberChange& change, const Look& look,
                  " voting members are healthy, and this member can never rejoin with its old data",
       .next_steps = {
           "Disable etcd on the removed member, and remove it from your clients' endpoints."}};
-  if (!look.Alarms(etcd::AlarmType::kCorrupt).empty()) {
+  if (!state.Alarms(etcd::AlarmType::kCorrupt).empty()) {
     plan.next_steps.emplace_back(
         "The CORRUPT alarm still blocks all writes. If `etcdctl endpoint hashkv --cluster` shows "
         "the same hash for all remaining members, run `etcdctl alarm disarm`.");
@@ -66,21 +66,21 @@ Result<ChangePlan> PlanRemove(const MemberChange& change, const Look& look,
   return plan;
 }
 
-Result<ChangePlan> PlanUpdate(const MemberChange& change, const Look& look, etcd::Member member) {
+Result<ChangePlan> PlanUpdate(const MemberChange& change, const Look& state, etcd::Member member) {
   const std::string urls = Join(change.peer_urls, ",");
   const std::string who = etcd::Describe(member);
   if (std::ranges::is_permutation(member.peer_urls, change.peer_urls)) {
     return ChangePlan{
         .member = member, .summary = who + " has " + urls + " already", .is_needed = false};
   }
-  WARDEN_RETURN_IF_ERROR(
-      Refuse("update " + who, FindObstaclesToUpdate(look, *look.Find(member.id), change.peer_urls),
-             change.ignored));
+  WARDEN_RETURN_IF_ERROR(Refuse(
+      "update " + who, FindObstaclesToUpdate(state, *state.Find(member.id), change.peer_urls),
+      change.ignored));
   const std::string old = Join(std::exchange(member.peer_urls, change.peer_urls), ",");
   return ChangePlan{
       .member = member,
       .summary = "change the peer URL of " + who + " from " + old + " to " + urls +
-                 (look.IsClosed(change.peer_urls) ? ", which refuses connections now" : ""),
+                 (state.IsClosed(change.peer_urls) ? ", which refuses connections now" : ""),
       .next_steps = {"Check that --listen-peer-urls, --initial-advertise-peer-urls "
                      "and the peer certificate of this member have the new address."}};
 }
@@ -89,22 +89,23 @@ Remedy SuggestReplacement(std::uint64_t id) {
   return {"", {"member replace", {FormatId(id), "--dry-run"}}, " shows how to fix it"};
 }
 
-// A learner gets its vote only from the leader's data. The comparison shows that it has the same.
+// A promoted learner should have the leader's data. Comparing hashes confirms that.
 Status ConfirmPromotion(const Membership& membership, const MemberContext& context,
                         std::uint64_t id) {
-  return membership.Await("verify the promoted member's data", [&](const Look& /*look*/) -> Status {
-    const collector::HashCheck check =
-        CompareMemberHashes(context.cluster, context.env.clock, context.env.stop);
-    if (!check.mismatched.empty()) {
-      return {Code::kAborted, "the members differ",
-              SuggestReplacement(check.mismatched.front().id)};
-    }
-    if (std::ranges::count(check.agreeing, id) > 0) return {};
-    return {Code::kUnavailable, "it could not be compared with the other members"};
-  });
+  return membership.Await(
+      "verify the promoted member's data", [&](const Look& /*state*/) -> Status {
+        const collector::HashCheck check =
+            CompareMemberHashes(context.cluster, context.env.clock, context.env.stop);
+        if (!check.mismatched.empty()) {
+          return {Code::kAborted, "the members differ",
+                  SuggestReplacement(check.mismatched.front().id)};
+        }
+        if (std::ranges::count(check.agreeing, id) > 0) return {};
+        return {Code::kUnavailable, "it could not be compared with the other members"};
+      });
 }
 
-// Members that fall behind get their data from the leader.
+// A new leader must have good data, because lagging members receive their snapshots from it.
 Status CheckHasDataOfMajority(const MemberContext& context, const etcd::Member& member) {
   const collector::HashCheck check =
       CompareMemberHashes(context.cluster, context.env.clock, context.env.stop);
@@ -120,9 +121,9 @@ Result<ChangePlan> ExecuteUnderLock(MemberChange change, const ChangePlan& plann
   const Membership membership(context);
   const std::uint64_t id = planned.member.id;
   if (change.kind != Kind::kAdd) change.member = FormatId(id);
-  const auto guard = [&](const Look& look) { return PlanChange(change, look).status(); };
-  WARDEN_ASSIGN_OR_RETURN(const Look look, membership.LookNow());
-  WARDEN_ASSIGN_OR_RETURN(ChangePlan plan, PlanChange(change, look));
+  const auto guard = [&](const Look& state) { return PlanChange(change, state).status(); };
+  WARDEN_ASSIGN_OR_RETURN(const Look state, membership.LookNow());
+  WARDEN_ASSIGN_OR_RETURN(ChangePlan plan, PlanChange(change, state));
   switch (change.kind) {
     case Kind::kRemove:
       WARDEN_RETURN_IF_ERROR(membership.GiveAwayLeadership(id));
@@ -149,11 +150,11 @@ Result<ChangePlan> ExecuteUnderLock(MemberChange change, const ChangePlan& plann
 
 }  // namespace
 
-Result<ChangePlan> PlanChange(const MemberChange& change, const Look& look) {
-  if (change.kind == Kind::kAdd) return PlanAdd(change, look);
-  WARDEN_ASSIGN_OR_RETURN(const etcd::Member* member, look.FindNamed(change.member));
-  if (change.kind == Kind::kRemove) return PlanRemove(change, look, *member);
-  if (change.kind == Kind::kUpdate) return PlanUpdate(change, look, *member);
+Result<ChangePlan> PlanChange(const MemberChange& change, const Look& state) {
+  if (change.kind == Kind::kAdd) return PlanAdd(change, state);
+  WARDEN_ASSIGN_OR_RETURN(const etcd::Member* member, state.FindNamed(change.member));
+  if (change.kind == Kind::kRemove) return PlanRemove(change, state, *member);
+  if (change.kind == Kind::kUpdate) return PlanUpdate(change, state, *member);
   const std::string who = etcd::Describe(*member);
   ChangePlan plan{.member = *member, .summary = ""};
   if (change.kind == Kind::kPromote) {
@@ -161,12 +162,12 @@ Result<ChangePlan> PlanChange(const MemberChange& change, const Look& look) {
     plan.is_needed = member->is_learner;
     plan.summary = plan.is_needed ? "promote " + who + " once it has caught up"
                                   : who + " is already a voting member";
-    WARDEN_RETURN_IF_ERROR(Refuse("promote " + who, FindObstaclesToPromote(look, *member)));
+    WARDEN_RETURN_IF_ERROR(Refuse("promote " + who, FindObstaclesToPromote(state, *member)));
     return plan;
   }
   WARDEN_RETURN_IF_ERROR(
-      Refuse("transfer leadership to " + who, FindObstaclesToLead(look, *member)));
-  plan.is_needed = look.Diagnose().leader_id != member->id;
+      Refuse("transfer leadership to " + who, FindObstaclesToLead(state, *member)));
+  plan.is_needed = state.Diagnose().leader_id != member->id;
   plan.summary = plan.is_needed ? "transfer leadership to " + who : who + " is already the leader";
   return plan;
 }
@@ -174,7 +175,7 @@ Result<ChangePlan> PlanChange(const MemberChange& change, const Look& look) {
 Result<ChangePlan> ExecuteChange(const MemberChange& change, const ChangePlan& planned,
                                  const MemberContext& context, etcd::WorkLock& lock,
                                  ProgressSink& progress) {
-  // An earlier run can have given the vote, and then have failed to compare the data.
+  // An earlier run may have promoted the member, and then failed to compare its data.
   if (!planned.is_needed && change.kind == Kind::kPromote) {
     WARDEN_RETURN_IF_ERROR(ConfirmPromotion(Membership(context), context, planned.member.id));
   }

@@ -1,5 +1,5 @@
-// The commands that change one member of a cluster from any machine. Each has a plan, which the
-// guard judges, and is judged again under the lock of the members.
+// Plans and executes a change to one member, from any host. member_guard.h checks each plan, and
+// checks it again under the member lock.
 #pragma once
 
 #include <set>
@@ -21,17 +21,17 @@ struct MemberChange {
 };
 
 struct ChangePlan {
-  etcd::Member member;  // as it will be; the id of a new member is 0 until it is added
+  etcd::Member member;  // after the change; a new member's ID is 0 until it is added
   std::string summary;  // what the change does, in a sentence
   bool is_needed = true;
   std::vector<std::string> settings = {};  // for the etcd of a new member, as NAME=VALUE
-  std::vector<Remedy> next_steps = {};     // for people
+  std::vector<Remedy> next_steps = {};     // shown to the operator
 };
 
-// Changes nothing. Fails with all reasons of the guard, and with what helps.
-Result<ChangePlan> PlanChange(const MemberChange& change, const Look& look);
+// Changes nothing. If the change is unsafe, the error lists every blocker with its remedy.
+Result<ChangePlan> PlanChange(const MemberChange& change, const Look& state);
 
-// Fails if the change would no longer be that of `planned`. `lock` comes from MakeMemberLock.
+// Checks `planned` again under the lock, and executes it. `lock` comes from MakeMemberLock.
 Result<ChangePlan> ExecuteChange(const MemberChange& change, const ChangePlan& planned,
                                  const MemberContext& context, etcd::WorkLock& lock,
                                  ProgressSink& progress);

@@ -1,5 +1,5 @@
-// Changes the members and the leader of a living cluster. An answer of etcd can be lost, so each
-// change is repeated until a look at the cluster shows it.
+// Changes the membership and the leader of a live cluster. A response from etcd can be lost, so
+// each change is retried until polling the cluster shows that it took effect.
 #pragma once
 
 #include <cstdint>
@@ -16,40 +16,41 @@
 
 namespace warden::upkeep {
 
-// The references outlive the work.
+// The references must outlive the operation.
 struct MemberContext {
   Env env;
   etcd::Cluster& cluster;
   etcd::Upkeep& upkeep;
   Milliseconds look_timeout{5'000};
-  Milliseconds timeout{600'000};  // of each change
-  Milliseconds pause{500};        // between two looks
+  Milliseconds timeout{600'000};  // for each change
+  Milliseconds pause{500};        // between two polls
 };
 
 class Membership {
  public:
-  using Guard = std::function<Status(const Look& look)>;
+  using Guard = std::function<Status(const Look& state)>;
 
   explicit Membership(MemberContext context) : context_(std::move(context)) {}
 
   Result<Look> LookNow() const;
-  // Looks at the cluster until `check` succeeds, and fails with its last failure if the time runs
-  // out. A refusal of the user or of the arguments ends the wait at once, and so does kAborted.
+  // Polls the cluster until `check` succeeds, and returns its last error on a timeout.
+  // kPermissionDenied, kInvalidArgument and kAborted end the wait immediately.
   Status Await(const std::string& goal, const Guard& check) const;
 
-  // Moves the leadership back if a member does not follow the new leader. kUnknown: this has
-  // failed.
+  // Transfers leadership to `to`, and back again if a member does not follow the new leader.
+  // Returns kUnknown if the transfer back fails.
   Status MoveLeader(std::uint64_t to) const;
-  // Moves the leadership to a voter that works, if this member has it.
+  // If `from` is the leader, transfers leadership to a healthy voting member.
   Status GiveAwayLeadership(std::uint64_t from) const;
-  // `guard` judges the cluster before each attempt.
+  // `guard` checks the cluster before each attempt.
   Status Remove(std::uint64_t id, const Guard& guard) const;
-  // Returns the id of the learner, also of one that has these URLs already and has not started.
+  // Returns the learner's ID. Succeeds too if a learner or an unstarted member already has the
+  // URLs.
   Result<std::uint64_t> AddLearner(const std::vector<std::string>& peer_urls) const;
-  // Waits until the learner has all data. kAborted: it is no longer in the cluster.
+  // Promotes the learner once it has caught up. Returns kAborted if it was removed meanwhile.
   Status Promote(std::uint64_t id) const;
   Status Update(std::uint64_t id, const std::vector<std::string>& peer_urls) const;
-  Status EndAlarm(const Look& look, const etcd::Alarm& alarm) const;
+  Status EndAlarm(const Look& state, const etcd::Alarm& alarm) const;
 
  private:
   Deadline Soon() const { return context_.env.After(context_.look_timeout); }
@@ -58,7 +59,7 @@ class Membership {
   MemberContext context_;
 };
 
-// Compares the hashes of the voters that answer.
+// Compares the hashes of the voting members that respond.
 collector::HashCheck CompareMemberHashes(etcd::Cluster& cluster, const Clock& clock,
                                          const std::stop_token& stop);
 

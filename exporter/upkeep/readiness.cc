@@ -35,7 +35,7 @@ Finding DescribeInstalled(const machine::InstalledEtcd& etcd) {
   return finding;
 }
 
-Finding ReportNewAddress(const Look& look, const etcd::Member& member, const std::string& urls,
+Finding ReportNewAddress(const Look& state, const etcd::Member& member, const std::string& urls,
                          const std::string& evidence) {
   return {
       .severity = Severity::kWarning,
@@ -43,32 +43,32 @@ Finding ReportNewAddress(const Look& look, const etcd::Member& member, const std
       .found =
           "the cluster has this member at " + Join(member.peer_urls, ",") + ", but " + evidence,
       .advice = {"if its address has changed, run ",
-                 {"member update", {NameInCommand(look.members, member), "--peer-urls", urls}}}};
+                 {"member update", {NameInCommand(state.members, member), "--peer-urls", urls}}}};
 }
 
-// A member tells the cluster its client URL at each start, but its peer URL only once.
-std::optional<Finding> FindMovedMember(const Look& look, const etcd::Member& member,
+// A member publishes its client URL at every start, but its peer URL only when it is added.
+std::optional<Finding> FindMovedMember(const Look& state, const etcd::Member& member,
                                        const Env& env) {
-  const auto answers = etcd::StatusByMember(look.view);
-  if (member.peer_urls.empty() || !answers.contains(member.id)) return std::nullopt;
+  const auto responses = etcd::StatusByMember(state.view);
+  if (member.peer_urls.empty() || !responses.contains(member.id)) return std::nullopt;
   const std::string& url = member.peer_urls.front();
   const auto peer = machine::ParseHostAndPort(url);
-  const auto client = config::AddressOf(answers.at(member.id)->endpoint);
+  const auto client = config::AddressOf(responses.at(member.id)->endpoint);
   if (!peer.ok() || !client || client->host == peer->host) return std::nullopt;
   const auto accepts = [&](const std::string& each) {
-    const auto answer = machine::AskAddress(env.resolver, each, env.After(Seconds(2)));
-    return answer.ok() && *answer == TcpAnswer::kAccepted;
+    const auto probe = machine::AskAddress(env.resolver, each, env.After(Seconds(2)));
+    return probe.ok() && *probe == TcpAnswer::kAccepted;
   };
   const std::string moved =
       url.substr(0, url.find("://") + 3) + config::Format({client->host, peer->port});
   if (accepts(url) || !accepts(moved)) return std::nullopt;
-  return ReportNewAddress(look, member, moved, "it accepts connections only at " + moved);
+  return ReportNewAddress(state, member, moved, "it accepts connections only at " + moved);
 }
 
-std::optional<Finding> FindClosedPort(const Look& look, const etcd::Member& member) {
-  if (!look.IsClosed(member.peer_urls) || !look.Diagnose().Works(member.id)) return std::nullopt;
-  // If all members refuse this machine, a firewall is the more likely cause.
-  const bool are_all_closed = look.IsClosed(look.PeerUrlsBeside(0));
+std::optional<Finding> FindClosedPort(const Look& state, const etcd::Member& member) {
+  if (!state.IsClosed(member.peer_urls) || !state.Diagnose().Works(member.id)) return std::nullopt;
+  // If all members refuse this host, a firewall is the more likely cause.
+  const bool are_all_closed = state.IsClosed(state.PeerUrlsBeside(0));
   return Finding{.severity = are_all_closed ? Severity::kNotChecked : Severity::kWarning,
                  .subject = "address of " + etcd::Describe(member),
                  .found = "the member is healthy, but its peer URL " + Join(member.peer_urls, ",") +
@@ -78,12 +78,12 @@ std::optional<Finding> FindClosedPort(const Look& look, const etcd::Member& memb
                             {"member update", {"NAME", "--peer-urls", "URL"}}}};
 }
 
-Findings CheckLocalMember(const Look& look, const etcd::Member& member,
+Findings CheckLocalMember(const Look& state, const etcd::Member& member,
                           const machine::InstalledEtcd& etcd, const Env& env) {
-  Findings all = machine::CheckStart(etcd, StartConditionsFor(look, member.id), env);
-  all.push_back(CheckRoomToReplace(env.files, etcd, etcd.data_dir.parent_path(), look));
-  if (!etcd.settings_files.empty() && look.members.size() > 1) {
-    const std::string cluster = InitialCluster(look.members, &member, etcd.name, etcd.peer_urls);
+  Findings all = machine::CheckStart(etcd, StartConditionsFor(state, member.id), env);
+  all.push_back(CheckRoomToReplace(env.files, etcd, etcd.data_dir.parent_path(), state));
+  if (!etcd.settings_files.empty() && state.members.size() > 1) {
+    const std::string cluster = InitialCluster(state.members, &member, etcd.name, etcd.peer_urls);
     const Status edit =
         machine::FindJoinEdit(env.files, etcd, machine::ThisMachine(), cluster, machine::kJoin)
             .status();
@@ -122,67 +122,67 @@ Findings CheckLocalMember(const Look& look, const etcd::Member& member,
 
 }  // namespace
 
-void FindClosedUrls(Look& look, const std::vector<std::string>& more, Resolver& resolver,
+void FindClosedUrls(Look& state, const std::vector<std::string>& more, Resolver& resolver,
                     const Clock& clock, const std::stop_token& stop) {
-  std::vector<std::string> urls = look.PeerUrlsBeside(0);
+  std::vector<std::string> urls = state.PeerUrlsBeside(0);
   urls.insert(urls.end(), more.begin(), more.end());
   for (const std::string& url : urls) {
-    // On another machine, a loopback address is not that of the member.
+    // From another host, a loopback address would not reach the member.
     const bool is_elsewhere =
         machine::IsLoopbackUrl(url) &&
-        std::ranges::none_of(look.view.endpoints, [](const etcd::EndpointView& each) {
+        std::ranges::none_of(state.view.endpoints, [](const etcd::EndpointView& each) {
           return machine::IsLoopbackUrl(each.endpoint.url);
         });
     if (is_elsewhere) continue;
-    // A refusal comes at once.
-    const auto answer = machine::AskAddress(
+    // A refused connection fails immediately, so a short timeout is enough.
+    const auto probe = machine::AskAddress(
         resolver, url, {.at = clock.Steady() + Milliseconds(500), .stop = stop});
-    if (answer.ok() && *answer == TcpAnswer::kRefused) look.closed_urls.insert(url);
+    if (probe.ok() && *probe == TcpAnswer::kRefused) state.closed_urls.insert(url);
   }
 }
 
-machine::StartConditions StartConditionsFor(const Look& look, std::uint64_t id) {
-  machine::StartConditions conditions{.version = look.OldestVersion(),
-                                      .other_peer_urls = look.PeerUrlsBeside(id),
+machine::StartConditions StartConditionsFor(const Look& state, std::uint64_t id) {
+  machine::StartConditions conditions{.version = state.OldestVersion(),
+                                      .other_peer_urls = state.PeerUrlsBeside(id),
                                       .live_peer_urls = {}};
-  const diagnosis::Verdict verdict = look.Diagnose();
-  for (const etcd::Member& each : look.members) {
+  const diagnosis::Verdict verdict = state.Diagnose();
+  for (const etcd::Member& each : state.members) {
     if (each.id == id || each.peer_urls.empty() || !verdict.Works(each.id)) continue;
     conditions.live_peer_urls.push_back(each.peer_urls.front());
   }
   return conditions;
 }
 
-Findings CheckReadiness(const Look& look, const std::vector<machine::InstalledEtcd>& installed,
+Findings CheckReadiness(const Look& state, const std::vector<machine::InstalledEtcd>& installed,
                         const Env& env) {
   Findings findings;
   std::vector<std::uint64_t> reported;
   for (const machine::InstalledEtcd& etcd : installed) {
     if (etcd.is_process) continue;
-    const auto named = look.FindNamed(etcd.name);
-    const etcd::Member* member = look.FindAt(etcd.peer_urls);
+    const auto named = state.FindNamed(etcd.name);
+    const etcd::Member* member = state.FindAt(etcd.peer_urls);
     if (member == nullptr && named.ok() && !etcd.peer_urls.empty()) {
       if (machine::ShareAnAddress((*named)->peer_urls, etcd.peer_urls, env)) {
         member = *named;
-      } else if (look.members.size() == 1 || NamesAMember(etcd.initial_cluster, look.members)) {
+      } else if (state.members.size() == 1 || NamesAMember(etcd.initial_cluster, state.members)) {
         const std::string urls = Join(etcd.peer_urls, ",");
         findings.push_back(
-            ReportNewAddress(look, **named, urls, etcd.source + " advertises " + urls));
+            ReportNewAddress(state, **named, urls, etcd.source + " advertises " + urls));
         reported.push_back((*named)->id);
       }
     }
-    if (member != nullptr || look.members.empty() || etcd.data_dir.empty()) {
+    if (member != nullptr || state.members.empty() || etcd.data_dir.empty()) {
       findings.push_back(DescribeInstalled(etcd));
     }
     if (member == nullptr) continue;
-    std::ranges::move(CheckLocalMember(look, *member, etcd, env), std::back_inserter(findings));
+    std::ranges::move(CheckLocalMember(state, *member, etcd, env), std::back_inserter(findings));
   }
-  if (look.members.size() < 2) return findings;
-  Look probed = look;
+  if (state.members.size() < 2) return findings;
+  Look probed = state;
   FindClosedUrls(probed, {}, env.resolver, env.clock, env.stop);
-  for (const etcd::Member& member : look.members) {
+  for (const etcd::Member& member : state.members) {
     if (std::ranges::count(reported, member.id) > 0) continue;
-    std::optional<Finding> finding = FindMovedMember(look, member, env);
+    std::optional<Finding> finding = FindMovedMember(state, member, env);
     if (!finding) finding = FindClosedPort(probed, member);
     if (finding) findings.push_back(*std::move(finding));
   }

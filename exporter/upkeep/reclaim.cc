@@ -10,7 +10,7 @@
 namespace warden::upkeep {
 namespace {
 
-// Keeps the lines of a check for the plan.
+// Collects the output of a check in the plan.
 class PlannedChecks final : public ProgressSink {
  public:
   explicit PlannedChecks(ReclaimPlan& plan) : plan_(plan) {}
@@ -30,23 +30,23 @@ DefragmentWishes EffectiveSelection(const ReclaimOptions& options) {
 }
 
 // Fails with kDataLoss if waiting does not help.
-Status CheckSelection(const SpaceLook& look, const DefragmentWishes& selection) {
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<MemberSpace> chosen, ChooseMembers(look, selection));
+Status CheckSelection(const SpaceLook& state, const DefragmentWishes& selection) {
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<MemberSpace> chosen, ChooseMembers(state, selection));
   for (const MemberSpace& each : chosen) {
-    for (const Obstacle& obstacle : FindObstacles(look.view, look.members, each.member.id)) {
-      if (obstacle.check == kCorruptCheck) return {Code::kDataLoss, obstacle.text};
+    for (const Obstacle& blocker : FindObstacles(state.view, state.members, each.member.id)) {
+      if (blocker.check == kCorruptCheck) return {Code::kDataLoss, blocker.text};
     }
-    WARDEN_RETURN_IF_ERROR(CheckMayBeAway(look, each.member, selection));
+    WARDEN_RETURN_IF_ERROR(CheckMayBeAway(state, each.member, selection));
   }
   return {};
 }
 
-// Waits until each selected member may be away, for example until an upgrade is done.
+// Waits until the cluster can spare each selected member, for example after an upgrade.
 Status AwaitSelection(const ReclaimOptions& options, const DefragmentContext& context) {
   const SteadyTime end = context.env.clock.Steady() + options.patience;
   for (bool is_first = true;; is_first = false) {
-    WARDEN_ASSIGN_OR_RETURN(const SpaceLook look, LookAtSpace(context));
-    Status ready = CheckSelection(look, EffectiveSelection(options));
+    WARDEN_ASSIGN_OR_RETURN(const SpaceLook state, LookAtSpace(context));
+    Status ready = CheckSelection(state, EffectiveSelection(options));
     if (ready.ok()) return {};
     if (context.env.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
     if (ready.code() == Code::kDataLoss || context.env.clock.Steady() >= end) return ready;
@@ -89,7 +89,7 @@ Result<std::map<std::string, std::string>> SelectEndpoints(const etcd::ClusterVi
     const bool is_new = urls.emplace(etcd::MemberName(members, id), each.endpoint.url).second;
     if (is_new && !wants_all_members) selection.members.push_back(FormatId(id));
   }
-  // A cluster of one or two voters cannot be defragmented without an interruption.
+  // A cluster with one or two voting members cannot be defragmented without an interruption.
   if (std::ranges::count(members, false, &etcd::Member::is_learner) <= 2) {
     selection.ignored.emplace(kQuorumCheck);
   }
@@ -100,15 +100,15 @@ Result<ReclaimPlan> PlanReclaim(const ReclaimOptions& options, const DefragmentC
   ReclaimPlan plan;
   if (!options.selection) return plan;
   const DefragmentWishes selection = EffectiveSelection(options);
-  WARDEN_ASSIGN_OR_RETURN(const SpaceLook look, LookAtSpace(context));
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<MemberSpace> chosen, ChooseMembers(look, selection));
-  for (const MemberSpace& space : look.spaces) {
+  WARDEN_ASSIGN_OR_RETURN(const SpaceLook state, LookAtSpace(context));
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<MemberSpace> chosen, ChooseMembers(state, selection));
+  for (const MemberSpace& space : state.spaces) {
     MemberAction& action = plan.actions.emplace_back(MemberAction{
         .space = space, .reason = std::to_string(space.FreePercent()) + " % fragmented"});
     const auto is_this = [&](const MemberSpace& each) { return each.member.id == space.member.id; };
     if (space.member.is_learner) action.reason += "; etcd does not defragment a learner";
     if (std::ranges::none_of(chosen, is_this)) continue;
-    Status allowed = CheckMayBeAway(look, space.member, selection);
+    Status allowed = CheckMayBeAway(state, space.member, selection);
     // A compaction makes the new file smaller, so the check before the work decides.
     if (allowed.ok() && !options.compact_after) {
       PlannedChecks checks(plan);
@@ -121,17 +121,17 @@ Result<ReclaimPlan> PlanReclaim(const ReclaimOptions& options, const DefragmentC
       continue;
     }
     action.kind = MemberAction::Kind::kDefragment;
-    if (space.is_leader && look.spaces.size() > 1)
+    if (space.is_leader && state.spaces.size() > 1)
       action.reason += "; leadership is transferred first";
   }
-  if (!FindNoSpace(look.view).empty()) {
+  if (!FindNoSpace(state.view).empty()) {
     plan.checks.emplace_back(
         "the NOSPACE alarm will be cleared if all databases are below 90 % of their quota");
   }
   plan.readiness = plan.refusal;
   const bool needs_all =
-      selection.members.empty() && !selection.ignored.contains(kMembersCheck) && !MayPause(look);
-  if (plan.readiness.ok() && needs_all && look.spaces.size() != look.members.size()) {
+      selection.members.empty() && !selection.ignored.contains(kMembersCheck) && !MayPause(state);
+  if (plan.readiness.ok() && needs_all && state.spaces.size() != state.members.size()) {
     plan.readiness = {Code::kUnavailable, "defragment: not every member responds",
                       "start the other members first, or add --ignore members"};
   }

@@ -1,5 +1,5 @@
-// Gives the free space of a cluster's databases back: locks the members, compacts, defragments, and
-// ends the alarm NOSPACE. The command `defragment` and the daemon both use these steps.
+// Reclaims the free space in a cluster's databases: locks the members, compacts, defragments, and
+// clears the NOSPACE alarm. Both the `defragment` command and the daemon use these steps.
 #pragma once
 
 #include <cstdint>
@@ -18,13 +18,13 @@ struct ReclaimOptions {
   // Compacts to the current revision after this time. Then all wanted members are defragmented,
   // because etcd counts the pages that a compaction frees only later.
   std::optional<Milliseconds> compact_after = std::nullopt;
-  std::optional<std::int64_t> compact_to = std::nullopt;  // at once; overrides `compact_after`
-  Seconds patience{0};       // how long to wait until the selected members may be away
-  Milliseconds poll{5'000};  // between two looks meanwhile
+  std::optional<std::int64_t> compact_to = std::nullopt;  // overrides `compact_after`; no delay
+  Seconds patience{0};       // how long to wait until the cluster can spare the members
+  Milliseconds poll{5'000};  // the interval between checks during that wait
 };
 
 // Selects the members at the endpoints of the view, as `etcdctl defrag` does, or leaves all members
-// selected. Returns the URL of each by its name. Fails if an endpoint has not answered.
+// selected. Returns their URLs by name. Fails if an endpoint did not respond.
 Result<std::map<std::string, std::string>> SelectEndpoints(const etcd::ClusterView& view,
                                                            bool wants_all_members,
                                                            DefragmentWishes& selection);
@@ -37,11 +37,11 @@ struct MemberAction {
 };
 
 struct ReclaimPlan {
-  std::vector<MemberAction> actions;       // for each member that answers
+  std::vector<MemberAction> actions;       // for each member that responds
   std::vector<std::string> passed_checks;  // lines of the preflight
   std::vector<std::string> checks;         // its other lines
-  Status refusal;                          // of the first selected member that must not be away
-  Status readiness;  // fails for a refusal, or if all members are wanted and one does not answer
+  Status refusal;                          // why the first refused member cannot be spared
+  Status readiness;  // fails for a refusal, or if all members are wanted and one does not respond
 };
 
 // Changes nothing. Fails as LookAtSpace and ChooseMembers.

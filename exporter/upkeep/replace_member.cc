@@ -24,8 +24,8 @@ namespace {
 
 constexpr Seconds kSnapshotTimeout{3'600};
 // An etcd that has lost its data runs for a few seconds, and systemd or the kubelet restarts it.
-constexpr Seconds kEtcdEndsWithin{10};
-constexpr Milliseconds kBetweenLooks{100};
+constexpr Seconds kEtcdExitTimeout{10};
+constexpr Milliseconds kLockPollInterval{100};
 
 const char* DiagnosisName(Fault fault) {
   switch (fault) {
@@ -90,33 +90,33 @@ Status SaveEveryMember(const ReplaceOptions& options, const ReplaceContext& cont
   return {};
 }
 
-Status CheckHashesOfOthers(const Look& look, const Replacement& replacement,
+Status CheckHashesOfOthers(const Look& state, const Replacement& replacement,
                            const collector::HashCheck& hashes, const ReplaceOptions& options,
                            const ReplaceContext& context) {
-  if (IsDisputed(look, hashes) && !options.is_preview) {
+  if (IsDisputed(state, hashes) && !options.is_preview) {
     const Status saved = SaveEveryMember(options, context);
     if (!saved.ok()) context.env.progress.Note(saved.message());
   }
-  return CheckOthersAgree(look, replacement.old_id, hashes)
+  return CheckOthersAgree(state, replacement.old_id, hashes)
       .WithContext("replace " + replacement.member);
 }
 
 // Reports the preflight and the steps that the journal does not have yet.
-Result<std::optional<ReplaceJournal>> ReportPlan(const Look& look, const Replacement& replacement,
+Result<std::optional<ReplaceJournal>> ReportPlan(const Look& state, const Replacement& replacement,
                                                  const ReplaceJournal& journal,
                                                  const ReplaceOptions& options,
                                                  const ReplaceContext& context) {
   Findings checks;
-  const etcd::Member* added = look.Find(journal.new_id);
+  const etcd::Member* added = state.Find(journal.new_id);
   if (added == nullptr || added->name.empty()) {
     const std::uint64_t own = added == nullptr ? replacement.old_id : added->id;
-    checks = context.node.CheckStart(StartConditionsFor(look, own), replacement.initial_cluster);
+    checks = context.node.CheckStart(StartConditionsFor(state, own), replacement.initial_cluster);
   }
   if (journal.step < ReplaceStep::kRemoving) {
     const machine::InstalledEtcd& etcd = options.target.etcd;
     checks.push_back(CheckRoomToReplace(context.env.files,
                                         journal.is_manual ? machine::InstalledEtcd() : etcd,
-                                        SnapshotDirectory(options), look));
+                                        SnapshotDirectory(options), state));
   }
   WARDEN_RETURN_IF_ERROR(machine::ReportPreflight(checks, options.ignored, context.env.progress)
                              .WithContext("replace " + journal.member));
@@ -124,25 +124,27 @@ Result<std::optional<ReplaceJournal>> ReportPlan(const Look& look, const Replace
   return options.is_preview ? std::nullopt : std::optional(journal);
 }
 
-Result<ReplaceOutcome> PlanRemainingSteps(const ReplaceJournal& begun, const Look& look,
+Result<ReplaceOutcome> PlanRemainingSteps(const ReplaceJournal& previous, const Look& state,
                                           const ReplaceOptions& options,
                                           const ReplaceContext& context) {
-  context.env.progress.Step("continue the replacement of " + begun.member + " that began at " +
-                            FormatTime(begun.started) + ", after the step \"" +
-                            std::string(StepName(begun.step)) + "\"");
-  WARDEN_ASSIGN_OR_RETURN(Replacement replacement, FindReplacement(look, options.target));
-  if (replacement.peer_urls != begun.peer_urls) {
-    WARDEN_ASSIGN_OR_RETURN(const auto path, ReplaceJournalPath(context.env.files, begun.data_dir));
+  context.env.progress.Step("continue the replacement of " + previous.member + " that began at " +
+                            FormatTime(previous.started) + ", after the step \"" +
+                            std::string(StepName(previous.step)) + "\"");
+  WARDEN_ASSIGN_OR_RETURN(Replacement replacement, FindReplacement(state, options.target));
+  if (replacement.peer_urls != previous.peer_urls) {
+    WARDEN_ASSIGN_OR_RETURN(const auto path,
+                            ReplaceJournalPath(context.env.files, previous.data_dir));
     return Status(Code::kFailedPrecondition,
-                  "replace " + begun.member + ": the replacement began with the peer URL " +
-                      Join(begun.peer_urls, ","),
+                  "replace " + previous.member + ": the replacement began with the peer URL " +
+                      Join(previous.peer_urls, ","),
                   {"to use another URL, remove the learner with ",
                    {"member remove", {"ID"}},
                    ", and delete " + path.string()});
   }
-  replacement.old_id = begun.old_id;
+  replacement.old_id = previous.old_id;
   ReplaceOutcome outcome{.verdict = {.diagnosis = "unfinished"}};
-  WARDEN_ASSIGN_OR_RETURN(outcome.journal, ReportPlan(look, replacement, begun, options, context));
+  WARDEN_ASSIGN_OR_RETURN(outcome.journal,
+                          ReportPlan(state, replacement, previous, options, context));
   return outcome;
 }
 
@@ -157,26 +159,26 @@ Status RefuseGoodData(const Replacement& replacement, const ReplaceTarget& targe
           elsewhere + "to replace it anyway, add --force"};
 }
 
-Result<Replacement> JudgeMember(const Look& look,
+Result<Replacement> JudgeMember(const Look& state,
                                 const std::function<collector::HashCheck()>& compare_hashes,
                                 const ReplaceOptions& options, const ReplaceContext& context) {
-  const auto wait = [&, end = context.env.clock.Steady() + kEtcdEndsWithin] {
-    Pause(kBetweenLooks, context.env.stop);
+  const auto wait = [&, end = context.env.clock.Steady() + kEtcdExitTimeout] {
+    Pause(kLockPollInterval, context.env.stop);
     return context.env.clock.Steady() < end && !context.env.stop.stop_requested();
   };
   const auto attest = [&](const mvcc::KeySpace& keys, std::int64_t revision) {
     return snapshot::Attest({.env = context.env,
                              .cluster = context.cluster,
                              .policy = config::AttestPolicy::kAll,
-                             .cluster_id = etcd::MainClusterId(look.view).value_or(0)},
+                             .cluster_id = etcd::MainClusterId(state.view).value_or(0)},
                             keys, revision, context.env.After(kSnapshotTimeout));
   };
   return FindReplacement(
-      look, options.target, std::ranges::count(options.ignored, kClusterCheck) > 0,
+      state, options.target, std::ranges::count(options.ignored, kClusterCheck) > 0,
       {context.env, compare_hashes, wait, attest, [&] { return context.node.ReadLog().lines; }});
 }
 
-Result<ReplaceOutcome> PlanAllSteps(const Look& look, const ReplaceOptions& options,
+Result<ReplaceOutcome> PlanAllSteps(const Look& state, const ReplaceOptions& options,
                                     const ReplaceContext& context) {
   const ReplaceTarget& target = options.target;
   std::optional<collector::HashCheck> hashes;
@@ -185,36 +187,37 @@ Result<ReplaceOutcome> PlanAllSteps(const Look& look, const ReplaceOptions& opti
     return *hashes;
   };
   WARDEN_ASSIGN_OR_RETURN(const Replacement replacement,
-                          JudgeMember(look, compare_hashes, options, context));
+                          JudgeMember(state, compare_hashes, options, context));
   const std::string name = target.replaces.empty() ? replacement.member : target.replaces;
   ProgressSink& progress = context.env.progress;
   progress.Step("member " + name + ": " + replacement.found.Format(progress.printer()));
-  // Whoever names a member that is gone on its successor, or with --manual, knows that it is lost.
+  // An operator who names an unreachable member on its successor's host, or with --manual, has
+  // declared it lost.
   const bool is_given_up = replacement.fault == Fault::kAway && target.remark.empty();
   const bool is_wanted =
       NeedsReplacement(replacement.fault) || is_given_up || options.replaces_good_data;
   if (is_wanted || (hashes && !hashes->mismatched.empty())) {
     WARDEN_RETURN_IF_ERROR(
-        CheckHashesOfOthers(look, replacement, compare_hashes(), options, context));
+        CheckHashesOfOthers(state, replacement, compare_hashes(), options, context));
   }
   ReplaceOutcome outcome{
       .verdict = {.diagnosis = DiagnosisName(replacement.fault), .needs_force = !is_wanted}};
   if (!is_wanted) {
     if (!options.is_preview) return RefuseGoodData(replacement, target);
-    // Scripts use the preview as a diagnosis, so it shows this refusal but still succeeds.
+    // Scripts use the dry run as a diagnosis, so it shows this refusal but still succeeds.
     progress.Step(RefuseGoodData(replacement, target).message());
     if (replacement.fault != Fault::kAway) return outcome;
   }
-  WARDEN_RETURN_IF_ERROR(CheckOthers(look, name, replacement.old_id, compare_hashes));
+  WARDEN_RETURN_IF_ERROR(CheckOthers(state, name, replacement.old_id, compare_hashes));
   if (!target.replaces.empty() && !target.is_manual) {
     context.env.progress.Step(target.etcd.source + " on this host takes its place, as " +
                               replacement.member + " at " + Join(replacement.peer_urls, ","));
   }
   ReplaceJournal journal =
       BeginJournal(replacement, target, context.env.clock.Now(), std::random_device()());
-  journal.cluster_id = etcd::MainClusterId(look.view).value_or(0);
+  journal.cluster_id = etcd::MainClusterId(state.view).value_or(0);
   WARDEN_ASSIGN_OR_RETURN(outcome.journal,
-                          ReportPlan(look, replacement, journal, options, context));
+                          ReportPlan(state, replacement, journal, options, context));
   return outcome;
 }
 
@@ -228,27 +231,27 @@ void ReplaceVerdict::ListFields(RecordFields& fields) {
 Result<ReplaceOutcome> PrepareReplacement(const ReplaceOptions& options,
                                           const ReplaceContext& context) {
   const ReplaceTarget& target = options.target;
-  WARDEN_ASSIGN_OR_RETURN(const auto begun,
+  WARDEN_ASSIGN_OR_RETURN(const auto previous,
                           LoadReplaceJournal(context.env.files, target.etcd.data_dir));
-  WARDEN_ASSIGN_OR_RETURN(const Look look, LookAtMembers(context.cluster, context.env.clock,
-                                                         options.look_timeout, context.env.stop));
+  WARDEN_ASSIGN_OR_RETURN(const Look state, LookAtMembers(context.cluster, context.env.clock,
+                                                          options.look_timeout, context.env.stop));
   if (!target.remark.empty()) {
     context.env.progress.Step(target.remark +
                               ", so you must perform the steps on the member's host yourself");
   }
-  if (begun && IsContinued(*begun, look, context.env.clock.Now())) {
+  if (previous && IsContinued(*previous, state, context.env.clock.Now())) {
     // The journal of one cluster must not be continued with the endpoints of another.
     const bool is_same_cluster =
-        begun->cluster_id == 0 || begun->cluster_id == etcd::MainClusterId(look.view);
-    if (is_same_cluster) return PlanRemainingSteps(*begun, look, options, context);
+        previous->cluster_id == 0 || previous->cluster_id == etcd::MainClusterId(state.view);
+    if (is_same_cluster) return PlanRemainingSteps(*previous, state, options, context);
   }
-  if (begun && !begun->is_over()) {
+  if (previous && !previous->is_over()) {
     context.env.progress.Step(
         "an earlier replacement was not finished, but its next step no longer applies, so the "
         "member is checked again" +
-        (begun->snapshot.empty() ? "" : "; its snapshot is " + begun->snapshot.string()));
+        (previous->snapshot.empty() ? "" : "; its snapshot is " + previous->snapshot.string()));
   }
-  return PlanAllSteps(look, options, context);
+  return PlanAllSteps(state, options, context);
 }
 
 Status ExecuteReplacement(ReplaceJournal& journal, const ReplaceOptions& options,
@@ -294,7 +297,7 @@ Result<ReplaceOutcome> RunReplacement(ReplaceCommand command, const Env& caller)
   const auto upkeep = etcd::MakeUpkeep(command.cluster, clock);
   const auto probes = machine::MakeNodeProbes({}, "crictl", clock);
   const auto search = machine::MachineOptions(command.manifests);
-  WARDEN_ASSIGN_OR_RETURN(const Look look,
+  WARDEN_ASSIGN_OR_RETURN(const Look state,
                           LookAtMembers(*cluster, clock, options.look_timeout, env.stop));
   WARDEN_ASSIGN_OR_RETURN(const auto installed, command.etcd
                                                     ? std::vector{*command.etcd}
@@ -307,12 +310,12 @@ Result<ReplaceOutcome> RunReplacement(ReplaceCommand command, const Env& caller)
     const std::string& name = installed.front().distribution;
     Status managed(Code::kFailedPrecondition, name + " manages its members itself",
                    {"follow \"Replace a member\" in ", {"help", {name}}});
-    // The other members of k0s serve only their own machines, so the guard cannot judge them.
+    // The other k0s members accept only local clients, so the safety checks cannot reach them.
     if (name == machine::kK0s) return managed;
     env.progress.Note(managed.message());
   }
   WARDEN_ASSIGN_OR_RETURN(options.target,
-                          FindReplaceTarget(command.request, look, installed, files));
+                          FindReplaceTarget(command.request, state, installed, files));
   options.target.has_predecessors_data = command.has_predecessors_data;
   const ReplaceTarget& found = options.target;
   const machine::NodeContext node_context{env, *probes, options.timeout};

@@ -1,5 +1,5 @@
-// The whole replacement of a member on this machine: the plan, the locks, and the steps of
-// replace.h. A caller can ask the user between PrepareReplacement and ExecuteReplacement.
+// Replaces a member on this host: plans the replacement, takes the locks, and runs the steps in
+// replace.h. A caller can prompt the user between PrepareReplacement and ExecuteReplacement.
 #pragma once
 
 #include <functional>
@@ -17,7 +17,7 @@
 
 namespace warden::upkeep {
 
-// The check that the etcd of this machine belongs to the cluster.
+// The name of the check that this host's etcd belongs to the cluster.
 inline constexpr const char* kClusterCheck = "cluster";
 
 struct ReplaceOptions {
@@ -25,9 +25,9 @@ struct ReplaceOptions {
   bool is_preview = false;          // only report the fault and the steps
   bool replaces_good_data = false;  // also replace a member whose data is not known to be bad
   Milliseconds look_timeout{5'000};
-  Milliseconds timeout{600'000};          // of each step that waits for the cluster
+  Milliseconds timeout{600'000};          // for each step that waits for the cluster
   Files::Path snapshot_dir = {};          // empty: next to the data directory
-  std::vector<std::string> ignored = {};  // names of the checks of the preflight, and "cluster"
+  std::vector<std::string> ignored = {};  // names of preflight checks, or "cluster"
 };
 
 // All references outlive the call.
@@ -41,14 +41,14 @@ struct ReplaceContext {
 // What the checks found, for scripts.
 struct ReplaceVerdict {
   std::string diagnosis;     // the name of the fault, or "unfinished" for a resumed replacement
-  bool needs_force = false;  // only in a preview: the real run would refuse
+  bool needs_force = false;  // only in a dry run: the real run would refuse
 
   void ListFields(RecordFields& fields);
 };
 
 struct ReplaceOutcome {
   ReplaceVerdict verdict;
-  std::optional<ReplaceJournal> journal = {};  // nullopt for a preview
+  std::optional<ReplaceJournal> journal = {};  // nullopt for a dry run
 };
 
 // Reports the fault, the preflight and the steps, and changes nothing in the cluster or in etcd's
@@ -58,23 +58,23 @@ struct ReplaceOutcome {
 Result<ReplaceOutcome> PrepareReplacement(const ReplaceOptions& options,
                                           const ReplaceContext& context);
 
-// Locks the data directory against restores and the cluster against other work on members, and
-// makes the remaining steps. `lock` comes from MakeMemberLock.
+// Locks the data directory against restores and the cluster against other work on members, and runs
+// the remaining steps. `lock` comes from MakeMemberLock.
 Status ExecuteReplacement(ReplaceJournal& journal, const ReplaceOptions& options,
                           const ReplaceContext& context, etcd::WorkLock& lock);
 
 struct ReplaceCommand {
-  ReplaceRequest request;  // `is_preview` and `trusts_machine` are taken from the options
-  ReplaceOptions options;  // its target is found by the request
+  ReplaceRequest request;  // `is_preview` and `ignores_cluster_check` come from `options`
+  ReplaceOptions options;  // `target` is filled in from the request
   etcd::ClusterOptions cluster;
   Files::Path manifests = "/etc/kubernetes/manifests";
-  std::optional<machine::InstalledEtcd> etcd = {};  // nullopt: it is found on this machine
+  std::optional<machine::InstalledEtcd> etcd = {};  // nullopt: discover it on this host
   bool has_predecessors_data = false;               // see ReplaceTarget
-  std::function<Status()> confirm = {};  // is called before the first change; may be empty
+  std::function<Status()> confirm = {};             // called before the first change; may be empty
   bool is_previewed = false;  // the user has seen the plan, so it is checked but not reported again
 };
 
-// Finds the member on this machine, and prepares and executes its replacement. Returns the receipt.
+// Finds the member on this host, and then prepares and executes its replacement.
 Result<ReplaceOutcome> RunReplacement(ReplaceCommand command, const Env& caller);
 
 }  // namespace warden::upkeep

@@ -13,8 +13,7 @@ namespace {
 
 using machine::InstalledEtcd;
 
-// The journal of an unfinished replacement of this member by another etcd; nullopt if there is
-// none.
+// Returns the journal of an unfinished replacement of this member by another etcd, if any.
 Result<std::optional<ReplaceJournal>> FindUnfinished(Files& files, const Files::Path& data_dir,
                                                      const std::string& member) {
   WARDEN_ASSIGN_OR_RETURN(auto journal, LoadReplaceJournal(files, data_dir));
@@ -22,7 +21,7 @@ Result<std::optional<ReplaceJournal>> FindUnfinished(Files& files, const Files::
   return journal;
 }
 
-Result<ReplaceTarget> MakeManualTarget(const ReplaceRequest& request, const Look& look,
+Result<ReplaceTarget> MakeManualTarget(const ReplaceRequest& request, const Look& state,
                                        Files& files, std::string remark) {
   const std::string& named = request.member;
   if (named.empty() || named.starts_with('.') || !HasOnly(named, "._-")) {
@@ -35,12 +34,12 @@ Result<ReplaceTarget> MakeManualTarget(const ReplaceRequest& request, const Look
   InstalledEtcd& etcd = target.etcd;
   etcd.data_dir = request.directory / named;
   etcd.peer_urls = request.peer_urls;
-  WARDEN_ASSIGN_OR_RETURN(const auto begun, FindUnfinished(files, etcd.data_dir, named));
-  const Result<const etcd::Member*> old = look.FindNamed(named);
-  if (begun && begun->is_manual) {
-    etcd.name = begun->member;
-    if (etcd.peer_urls.empty()) etcd.peer_urls = begun->peer_urls;
-  } else if (std::ranges::count(look.members, named, &etcd::Member::name) > 1) {
+  WARDEN_ASSIGN_OR_RETURN(const auto unfinished, FindUnfinished(files, etcd.data_dir, named));
+  const Result<const etcd::Member*> old = state.FindNamed(named);
+  if (unfinished && unfinished->is_manual) {
+    etcd.name = unfinished->member;
+    if (etcd.peer_urls.empty()) etcd.peer_urls = unfinished->peer_urls;
+  } else if (std::ranges::count(state.members, named, &etcd::Member::name) > 1) {
     return old.error();
   } else if (old.ok()) {
     if (!(*old)->name.empty()) etcd.name = (*old)->name;
@@ -54,22 +53,23 @@ Result<ReplaceTarget> MakeManualTarget(const ReplaceRequest& request, const Look
 }
 
 // Finds the etcds that are not in the cluster, but are set up to join it.
-std::vector<InstalledEtcd> FindSuccessors(const ReplaceRequest& request, const Look& look,
+std::vector<InstalledEtcd> FindSuccessors(const ReplaceRequest& request, const Look& state,
                                           const std::vector<InstalledEtcd>& known) {
   std::vector<InstalledEtcd> found;
   std::ranges::copy_if(known, std::back_inserter(found), [&](const InstalledEtcd& etcd) {
-    const bool is_member = look.FindAt(etcd.peer_urls) != nullptr || look.FindNamed(etcd.name).ok();
+    const bool is_member =
+        state.FindAt(etcd.peer_urls) != nullptr || state.FindNamed(etcd.name).ok();
     return !is_member &&
-           (request.trusts_machine || NamesAMember(etcd.initial_cluster, look.members));
+           (request.trusts_machine || NamesAMember(etcd.initial_cluster, state.members));
   });
   return found;
 }
 
 }  // namespace
 
-Result<ReplaceTarget> FindReplaceTarget(const ReplaceRequest& request, const Look& look,
+Result<ReplaceTarget> FindReplaceTarget(const ReplaceRequest& request, const Look& state,
                                         const std::vector<InstalledEtcd>& installed, Files& files) {
-  if (request.is_manual) return MakeManualTarget(request, look, files, "");
+  if (request.is_manual) return MakeManualTarget(request, state, files, "");
   std::vector<InstalledEtcd> known;
   const InstalledEtcd* unknown = nullptr;
   for (const InstalledEtcd& etcd : installed) {
@@ -81,27 +81,27 @@ Result<ReplaceTarget> FindReplaceTarget(const ReplaceRequest& request, const Loo
     known.push_back(etcd);
     if (etcd.name.empty()) known.back().name = "default";  // etcd's default name
   }
-  const Result<const etcd::Member*> old = look.FindNamed(request.member);
+  const Result<const etcd::Member*> old = state.FindNamed(request.member);
   for (const InstalledEtcd& etcd : known) {
     // The journal of another member on this host must not block this replacement.
-    const auto begun = FindUnfinished(files, etcd.data_dir, request.member);
-    if (!begun.ok() && !old.ok()) return begun.error();
-    if (begun.ok() && *begun) return ReplaceTarget{etcd, request.member};
-    if (old.ok() && look.FindAt(etcd.peer_urls) == *old) return ReplaceTarget{etcd};
+    const auto unfinished = FindUnfinished(files, etcd.data_dir, request.member);
+    if (!unfinished.ok() && !old.ok()) return unfinished.error();
+    if (unfinished.ok() && *unfinished) return ReplaceTarget{etcd, request.member};
+    if (old.ok() && state.FindAt(etcd.peer_urls) == *old) return ReplaceTarget{etcd};
   }
   const std::string name = old.ok() && !(*old)->name.empty() ? (*old)->name : request.member;
   const auto named = std::ranges::find(known, name, &InstalledEtcd::name);
   if (named != known.end()) return ReplaceTarget{*named};
-  const std::vector<InstalledEtcd> successors = FindSuccessors(request, look, known);
+  const std::vector<InstalledEtcd> successors = FindSuccessors(request, state, known);
   if (old.ok() && successors.size() == 1) return ReplaceTarget{successors.front(), request.member};
   if (unknown == nullptr) {
-    return MakeManualTarget(request, look, files,
+    return MakeManualTarget(request, state, files,
                             "no service or static pod on this host is " + request.member +
                                 " or is set up to join its cluster");
   }
   const std::string reason =
       "the settings of " + unknown->source + " are unknown: " + unknown->unknown;
-  if (request.is_preview) return MakeManualTarget(request, look, files, reason);
+  if (request.is_preview) return MakeManualTarget(request, state, files, reason);
   return Status(Code::kFailedPrecondition, "replace " + request.member + ": " + reason,
                 "add --manual to stop and start etcd yourself");
 }

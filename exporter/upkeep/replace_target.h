@@ -1,5 +1,5 @@
-// Decides where the new member of a replacement runs: on this machine, in the place of the old
-// member or under another name and address, or where the operator starts it.
+// Decides where a replacement member runs: on this host, either in place of the old member or under
+// a new name and address, or wherever the operator starts it manually.
 #pragma once
 
 #include <string>
@@ -32,8 +32,8 @@ struct ReplaceTarget {
   bool has_predecessors_data = false;
 };
 
-// Fails if the member is unknown, or if settings of this machine that may be its own are unknown.
-Result<ReplaceTarget> FindReplaceTarget(const ReplaceRequest& request, const Look& look,
+// Fails if the member is unknown, or if it may be a local etcd whose settings cannot be read.
+Result<ReplaceTarget> FindReplaceTarget(const ReplaceRequest& request, const Look& state,
                                         const std::vector<machine::InstalledEtcd>& installed,
                                         Files& files);
 

@@ -64,7 +64,7 @@ struct Maintenance : ::testing::Test {
       .env = {.clock = clock}, .cluster = cluster, .upkeep = members, .pause = {}};
 };
 
-TEST_F(Maintenance, NeverLetsTwoMembersGo) {
+TEST_F(Maintenance, NeverAllowsTwoMembersInMaintenance) {
   std::mt19937 random(1);
   std::uniform_int_distribution<int> any(1, 3);
   int holder = 0;
@@ -146,12 +146,12 @@ TEST_F(Maintenance, StartsWithoutTheOptionalCallbacks) {
 }
 
 TEST_F(Maintenance, AcceptsOnlyARecentVerifiedBackupWithThisClusterId) {
-  const Look look{.view = testing::MakeView(), .members = {}};
+  const Look state{.view = testing::MakeView(), .members = {}};
   backup::Manifest good;
   good.created = clock.Now() - Seconds(3600);
-  good.cluster_id = look.view.endpoints[0].status.value->cluster_id;
+  good.cluster_id = state.view.endpoints[0].status.value->cluster_id;
   good.verification_level = 2;
-  EXPECT_TRUE(IsRecentBackup(good, look, clock.Now()));
+  EXPECT_TRUE(IsRecentBackup(good, state, clock.Now()));
 
   std::vector<backup::Manifest> bad(6, good);
   bad[0].created -= Seconds(1);
@@ -161,7 +161,7 @@ TEST_F(Maintenance, AcceptsOnlyARecentVerifiedBackupWithThisClusterId) {
   bad[4].quarantined = "hash mismatch";
   bad[5].backup_origin = backup::BackupOrigin::kAssembled;
   for (std::size_t i = 0; i < bad.size(); ++i) {
-    EXPECT_FALSE(IsRecentBackup(bad[i], look, clock.Now())) << i;
+    EXPECT_FALSE(IsRecentBackup(bad[i], state, clock.Now())) << i;
   }
 }
 
@@ -183,23 +183,23 @@ TEST_F(Maintenance, NeedsABackupAGoodClockAndThreeVoters) {
 
 TEST_F(Maintenance, StopsOtherCommandsFromRelyingOnTheMember) {
   ASSERT_TRUE(Start(2).ok());
-  Look look{.view = testing::MakeView(4), .members = testing::MakeList(4)};
-  look.view.maintenance = store.stored.window;
-  for (const auto& obstacles : {FindObstacles(look.view, look.members, testing::kMemberIds[3]),
-                                FindObstaclesToRemove(look, testing::MakeMember(3)),
-                                FindObstaclesToLead(look, testing::MakeMember(2))}) {
-    ASSERT_EQ(obstacles.size(), 1U);
-    EXPECT_EQ(obstacles[0].check, kMaintenanceCheck);
+  Look state{.view = testing::MakeView(4), .members = testing::MakeList(4)};
+  state.view.maintenance = store.stored.window;
+  for (const auto& blockers : {FindObstacles(state.view, state.members, testing::kMemberIds[3]),
+                               FindObstaclesToRemove(state, testing::MakeMember(3)),
+                               FindObstaclesToLead(state, testing::MakeMember(2))}) {
+    ASSERT_EQ(blockers.size(), 1U);
+    EXPECT_EQ(blockers[0].check, kMaintenanceCheck);
   }
-  EXPECT_TRUE(FindObstacles(look.view, look.members, testing::kMemberIds[2]).empty());
+  EXPECT_TRUE(FindObstacles(state.view, state.members, testing::kMemberIds[2]).empty());
 }
 
 TEST(MemberOfThisHost, IsNeverGuessed) {
-  Look look{.view = {}, .members = {{.id = 1, .name = "a", .peer_urls = {"http://127.0.0.1:1"}}}};
-  EXPECT_TRUE(FindMemberOfThisHost(look, {}, {}).ok());
-  look.members.push_back({.id = 2, .name = "b", .peer_urls = {"http://127.0.0.1:2"}});
-  EXPECT_EQ(FindMemberOfThisHost(look, {}, {}).status().code(), Code::kInvalidArgument);
-  const auto found = FindMemberOfThisHost(look, {{.peer_urls = {"http://127.0.0.1:2"}}}, {});
+  Look state{.view = {}, .members = {{.id = 1, .name = "a", .peer_urls = {"http://127.0.0.1:1"}}}};
+  EXPECT_TRUE(FindMemberOfThisHost(state, {}, {}).ok());
+  state.members.push_back({.id = 2, .name = "b", .peer_urls = {"http://127.0.0.1:2"}});
+  EXPECT_EQ(FindMemberOfThisHost(state, {}, {}).status().code(), Code::kInvalidArgument);
+  const auto found = FindMemberOfThisHost(state, {{.peer_urls = {"http://127.0.0.1:2"}}}, {});
   ASSERT_TRUE(found.ok());
   EXPECT_EQ(found->name, "b");
 }

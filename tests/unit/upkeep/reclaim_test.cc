@@ -96,7 +96,7 @@ TEST_F(ReclaimTest, AFullClusterOfTwoNeedsBothMembers) {
   EXPECT_NE(Plan().readiness.message().find("(quorum)"), std::string::npos);
 }
 
-TEST_F(ReclaimTest, WarnsOfTheAlarmsReturnIfOnlyTheConfigurationTellsTheQuota) {
+TEST_F(ReclaimTest, WarnsThatTheAlarmMayReturnIfTheQuotaIsOnlyConfigured) {
   context_.quota_bytes = 8'000'000'000;
   RaiseNoSpace(std::nullopt);
   ASSERT_TRUE(Execute().ok());
