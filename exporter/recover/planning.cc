@@ -10,6 +10,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/offsite/destination.h"
+#include "exporter/recover/look.h"
 #include "exporter/recover/manual_restore.h"
 #include "exporter/recover/rehearsal.h"
 #include "exporter/recovery_point/lookup.h"
@@ -99,6 +100,52 @@ void SetBump(const ClusterSurvey& survey, const Options& options, restore::PlanW
   }
   const restore::RevisionPoint raised = FindLastRaise(survey);
   if (raised.revision > known) wishes.seen.push_back(raised);
+}
+
+void RaiseRevisions(const LiveView& current, LiveView& view) {
+  if (current.cluster_id != view.cluster_id) return;
+  for (LiveMember& each : view.members) {
+    const LiveMember* again = current.Find(each.member);
+    if (again != nullptr) each.revision = std::max(each.revision, again->revision);
+  }
+}
+
+// A busy cluster and its archive move on while the snapshot is prepared, so the members would seem
+// to be behind it. Only their revisions are updated, because the decision relies on their health.
+Status RefreshMemberRevisions(AgentPool& agents, const Options& options, const Env& env) {
+  ClusterSurvey& survey = agents.survey();
+  if (std::ranges::any_of(survey.own_view.members, &LiveMember::works)) {
+    RaiseRevisions(QueryCluster(etcd::OptionsOf(options.cluster), env.clock, env.stop),
+                   survey.own_view);
+  }
+  return AgentPool::ForAll(agents.Reached(), [&](std::size_t i) {
+    LiveView& view = survey.members[i].view;
+    if (std::ranges::none_of(view.members, &LiveMember::works)) return Status();
+    WARDEN_ASSIGN_OR_RETURN(const auto current, agents.AskFor<LiveView>(i, {.step = Step::kAsk}));
+    RaiseRevisions(current, view);
+    return Status();
+  });
+}
+
+// The store that the snapshot came from can also have grown since it was listed. Without this, the
+// plan would restore a revision that no row of the table has.
+void ExtendLatestState(const restore::Plan& plan, const mvcc::HistorySummary& snapshot,
+                       const Options& options, ClusterSurvey& survey) {
+  const auto state = std::ranges::find_if(survey.states, [&](const BackupState& each) {
+    const bool is_source =
+        each.destination == options.source.destination || !options.destination_arguments.empty();
+    return each.is_latest && is_source;
+  });
+  if (state == survey.states.end() || state->history.cluster_id != snapshot.cluster_id ||
+      snapshot.revision <= state->revision() ||
+      mvcc::Contains(snapshot, state->history) != mvcc::Answer::kYes) {
+    return;
+  }
+  state->history.revision = snapshot.revision;
+  state->history.compacted = snapshot.compacted;
+  state->history.samples.Add(snapshot.samples);
+  state->has_archive = plan.snapshot.backup_id.empty();
+  state->time = std::max(state->time, plan.snapshot.taken.value_or(state->time));
 }
 
 }  // namespace
@@ -280,10 +327,13 @@ Status Planner::TryNamedState() {
   decision_.kept.holders = {
       {.name = "the snapshot", .history = named_state_, .changed = plan.snapshot.taken}};
   WARDEN_RETURN_IF_ERROR(ExamineKept(snapshot));
+  WARDEN_RETURN_IF_ERROR(RefreshMemberRevisions(agents_, options_, env_));
   // A matching record in partial data does not prove that the earlier ones are there.
   if (snapshot.is_partial()) return {};
   WARDEN_RETURN_IF_ERROR(sampler_.Add(std::move(snapshot), named_state_));
   decision_.kept.holders.front().history = named_state_;
+  if (!options_.plan && recovery_point::NamesBackup(given))
+    ExtendLatestState(plan, named_state_, options_, survey_);
   // etcdctl's snapshots have no cluster ID. Without one, backups would reject the restored cluster.
   if (!options_.plan && plan.snapshot.cluster_id == 0)
     plan.snapshot.cluster_id = IdentifySnapshot(survey_, named_state_);

@@ -78,6 +78,9 @@ Status Sampler::Add(Database snapshot, mvcc::HistorySummary& history) {
   history.compacted = snapshot.keys().contents().compaction().revision;
   WARDEN_RETURN_IF_ERROR(
       SampleSnapshot(snapshots_.emplace_back(Snapshot{std::move(snapshot), &history}), done_));
+  // etcd commits its database in batches, so a running member's first samples can lack the write
+  // that the snapshot ends with.
+  std::erase(done_.revisions, history.revision.value_or(0));
   return Complete();
 }
 
