@@ -318,7 +318,9 @@ int RunRecovery(Console& console, recover::Options requested, const ConnectionFl
   text << FormatProposal(recovery.proposal(), console.columns, console.printer) << std::flush;
   Json json = recovery.ProposalJson();
   Status done = recovery.Remaining();
-  if (recovery.proposal().changes() && !options.is_preview) {
+  if (recovery.proposal().changes() && options.is_preview) {
+    text << "\nDry run: nothing was changed. To carry out this plan, omit --dry-run.\n";
+  } else if (recovery.proposal().changes()) {
     done = dialogue.asks ? Confirm(console, interruption.token()) : Status();
     if (done.code() == Code::kInvalidArgument) return Fail(console, kUsage, done);
     if (done.ok()) done = ExecuteRecovery(console, recovery, plan, dialogue, progress, json);
