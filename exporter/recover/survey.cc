@@ -329,7 +329,10 @@ class Surveyor {
     });
     const bool has_backup = std::ranges::any_of(
         survey_.states, [](const BackupState& each) { return !each.members.empty(); });
-    if (!has_list && !has_backup) Add(ParseMembers(host_facts.initial_cluster));
+    // Hosts that were added only to a single member's settings can have formed their own cluster.
+    const MemberData& data = host_facts.data;
+    const bool is_alone = data.state == DataState::kIntact && data.members.size() == 1;
+    if (!has_list && (is_alone || !has_backup)) Add(ParseMembers(host_facts.initial_cluster));
   }
 
   // A reinstalled host has no etcd to recognize it by. If it has only the member's name, its agent

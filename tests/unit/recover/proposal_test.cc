@@ -71,6 +71,15 @@ TEST_F(ProposalTest, ASecondClusterBlocksEveryMethodUntilItsHostsAreSpecified) {
   }
 }
 
+TEST_F(ProposalTest, AnUninspectedNonMemberThatListensMayBeASecondCluster) {
+  world_.members.resize(2);
+  world_.members[1] = {.damage = Damage::kOffline, .is_retired = true};
+  ClusterSurvey survey = Observe(world_);
+  EXPECT_FALSE(Says(survey, "second cluster"));
+  survey.members[0].view.listening = {"http://b"};
+  EXPECT_TRUE(Says(survey, "second cluster"));
+}
+
 TEST_F(ProposalTest, AnOnlyMemberWithANewAddressNeedsOnlyAnUpdate) {
   world_.members.resize(1);
   world_.members[0].is_moved = true;
