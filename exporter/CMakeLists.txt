@@ -156,7 +156,7 @@ warden_module(machine
           services.cc settings_files.cc shell_command.cc static_pod.cc supervised_node.cc systemd.cc unit_files.cc
           unit_syntax.cc workload_etcd.cc
           certificate_mismatches.cc etcd_setup.cc mismatches.cc outdated_end.cc service_exit.cc setting.cc
-          stored_member.cc)
+          stored_member.cc second_cluster.cc)
 
 warden_module(remote
   LAYER observation

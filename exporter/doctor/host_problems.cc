@@ -6,6 +6,7 @@
 #include "exporter/doctor/down_members.h"
 #include "exporter/machine/port_conflict.h"
 #include "exporter/machine/restart_loop.h"
+#include "exporter/machine/second_cluster.h"
 
 namespace warden::doctor {
 namespace {
@@ -48,6 +49,10 @@ void AddHostProblems(Files& files, WallTime now, diagnosis::Verdict& verdict) {
     const auto loop = machine::FindRestartLoop(files, etcd, now);
     if (loop && (loop->was_ready || !member->works()))
       AddHostProblem(loop->error, "is in a restart loop", *member, verdict.findings);
+    if (verdict.members.size() != 1 || !member->status) continue;
+    const Status second =
+        machine::CheckForSecondCluster(etcd, member->status->cluster_id, {.files = files});
+    if (!second.ok()) AddHostProblem(second, "is in a split brain", *member, verdict.findings);
   }
 }
 
