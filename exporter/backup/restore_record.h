@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,12 +31,19 @@ RestoreChain FindRestoreChain(std::string_view bytes, std::uint64_t cluster_id);
 
 // The same for a running cluster. Streams a snapshot without storing it, in a backup's time limit.
 Result<RestoreChain> FetchRestoreChain(etcd::Cluster& cluster, std::uint64_t cluster_id,
-                                       const Env& env);
+                                       const Env& env, SteadyTime end = SteadyTime::max());
 
 Lineage ExtendLineage(const Lineage& lineage, RestoreChain chain);
 
 // Adds the chain of the cluster `found` to the directory's lineage, unless it knows that cluster.
 Status ImportRestoreChain(Files& files, const Files::Path& directory, const RestoreChain& chain,
                           const diagnosis::DataMark& found);
+
+// For commands that only report. If `loss` is an unrecorded change to an unknown cluster ID, looks
+// for that cluster's restore record for a few seconds. Returns nullopt if the record explains the
+// change, and otherwise the loss. Writes nothing.
+std::optional<diagnosis::DataLoss> UnlessRestored(diagnosis::DataLoss loss,
+                                                  const Files::Path& directory,
+                                                  etcd::Cluster& cluster, const Env& env);
 
 }  // namespace warden::backup

@@ -5,6 +5,7 @@
 
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/inconsistent_members.h"
+#include "exporter/backup/restore_record.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/etcd/membership.h"
@@ -181,7 +182,10 @@ Result<std::optional<diagnosis::DataLoss>> Checkup::ReadLoss(
   };
   const Deadline soon{.at = SystemClock().Steady() + kLossRecordPatience, .stop = {}};
   WARDEN_RETURN_IF_ERROR(offsite::AccessShare(config_.backup->directory, read, soon));
-  return *loss;
+  if (!*loss) return *loss;
+  const auto cluster = etcd::MakeCluster(etcd::OptionsOf(config_), clock_);
+  return backup::UnlessRestored(**loss, config_.backup->directory, *cluster,
+                                {.files = files_, .clock = clock_, .stop = deadline_.stop});
 }
 
 diagnosis::Verdict Checkup::Finish(const etcd::ClusterView& view) {

@@ -173,6 +173,32 @@ TEST_F(RestoreRecordTest, TheRestoreOfAnotherClusterDoesNotEndALoss) {
   EXPECT_FALSE(backup::CheckRetentionMayDelete(files_, dir_.path()).ok());
 }
 
+TEST_F(RestoreRecordTest, ACommandAcceptsOnlyTheStartOfARestoredCluster) {
+  const auto is_reported = [&](std::uint64_t cluster_id, std::int64_t revision, WallTime at = {}) {
+    etcd::ClusterView view = warden::testing::MakeView();
+    for (etcd::EndpointView& endpoint : view.endpoints)
+      endpoint.status.value.value().cluster_id = cluster_id;
+    cluster_->SetView(view);
+    const diagnosis::DataLoss loss{{kOriginal, 500}, {cluster_id, revision, 0, at}};
+    return backup::UnlessRestored(loss, dir_.path(), *cluster_, {}).has_value();
+  };
+  Serve(Record(kOriginal, kRestored) + Record(0xE, 0xF));
+  EXPECT_TRUE(is_reported(kOriginal, 1)) << "a wipe";
+  EXPECT_TRUE(is_reported(kRestored, 1000, clock_.Now())) << "a recorded loss";
+  EXPECT_TRUE(cluster_->asked().empty());
+
+  EXPECT_FALSE(is_reported(kRestored, 1000));
+  EXPECT_TRUE(is_reported(kRestored, 999)) << "behind the start of the restored cluster";
+  EXPECT_EQ(cluster_->asked().size(), 1U);
+  EXPECT_TRUE(is_reported(kThird, 5000)) << "a later restore by another tool";
+  EXPECT_TRUE(is_reported(0xF, 5000)) << "the restore of an unrelated cluster";
+  cluster_->SetScript({{}, {Code::kUnavailable, "connection reset"}, false});
+  EXPECT_TRUE(is_reported(0xD, 5000)) << "an unreadable record";
+
+  Restore();
+  EXPECT_TRUE(is_reported(kRestored, 1000)) << "the record has been used";
+}
+
 TEST_F(RestoreRecordTest, PagesOnlyWhileTheRecordCannotBeRead) {
   const std::string record = Record(kOriginal, kRestored);
   cluster_->SetScript({{}, {Code::kUnavailable, "connection reset"}, false});
