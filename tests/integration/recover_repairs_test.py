@@ -14,7 +14,8 @@ from pathlib import Path
 
 from harness.restores import read_all
 from harness.services import STAND_INS, UNITS, ServiceTest, enter_namespaces, systemctl
-from harness.support import BINARY
+from harness.support import BINARY, cluster_section, write_config
+from harness.writers import Writer
 
 from lab.certificates import Certificates
 from lab.loopback import EtcdCluster, EtcdMember, Ports
@@ -72,6 +73,16 @@ class RepairTest(ServiceTest):
     def warden(self, *words: str | Path, code: int = 0) -> str:
         return self.finish(self.begin(*words), code)
 
+    def configure(self, cluster: EtcdCluster, instance: str, size: int = 3, **backup: dict) -> Path:
+        """Writes the configuration of an instance that watches the first `size` members."""
+        directory = cluster.directory / f"{self.id()}-{instance}"
+        section = cluster_section(
+            cluster,
+            endpoints=cluster.endpoints[:size],
+            backup={"directory": str(directory), **backup},
+        )
+        return write_config(Path(f"{directory}.yaml"), [section])
+
     def put(self, cluster: EtcdCluster, key: str, member: EtcdMember) -> None:
         endpoints = [member.client_url]
         wait_until(lambda: cluster.etcdctl("put", key, "1", endpoints=endpoints), 60, "a write")
@@ -86,6 +97,11 @@ class TwoClusters(RepairTest):
         systemctl("start", first)
         for number in range(3):
             self.put(cluster, f"/orders/{number}", first)
+        # Neither this configuration nor its backup knows the new hosts.
+        config = ("--config.file", self.configure(cluster, "first", size=1))
+        self.warden("backup", "take", *config)
+        self.install(first)
+        self.warden("status", *config)
         for member in cluster.members:
             self.install(member)
             systemctl("start", member)
@@ -94,6 +110,8 @@ class TwoClusters(RepairTest):
 
         status = self.warden("status", *cluster.client_flags(), code=1)
         self.assertIn("higher revision", status)
+        self.assertIn(others[1].client_url, self.warden("status", *config, code=1))
+        self.assertIn("two separate clusters", self.warden("recover", "--yes", *config, code=1))
 
         target = cluster.client_flags([first.client_url])
         refusal = self.warden("recover", "--yes", "--from-member", first.name, *target, code=1)
@@ -187,6 +205,25 @@ class Reports(RepairTest):
         plan = self.warden("recover", "--dry-run", "--from", first.data, *target)
         self.assertRegex(plan, f"PLAN .*{re.escape(str(first.data))}")
 
+    def test_the_plan_for_a_busy_cluster_agrees_with_its_table(self) -> None:
+        cluster = self.stop_at_the_end(self.start_services())
+        config = self.configure(cluster, "daemon", archive={})
+        daemon = self.serve(config)
+        wait_until(daemon.backups, 120, "the archive has a base", [daemon])
+        with Writer(cluster) as writer:
+            wait_until(lambda: len(writer.written) > 20, 60, "the cluster is busy")
+            plan = self.warden("recover", "--dry-run", "--from=latest", "--config.file", config)
+
+        [restored] = map(int, re.findall(r"goes back to revision (\d+)", plan))
+        self.assertRegex(plan, rf"\| backups .* {restored} ")
+        members = [int(each) for each in re.findall(r"works +\| \w+ +\| (\d+)", plan)]
+        self.assertEqual(3, len(members), plan)
+        self.assertLessEqual(restored, min(members), plan)
+        lost = sum(map(int, re.findall(r"LOSS +(\d+) writes? in ", plan)))
+        self.assertEqual(max(members) - restored, lost, plan)
+        self.assertNotIn("could not be compared", plan)
+        self.assertIn("nothing was changed", plan.splitlines()[-1])
+
     def test_a_start_that_fails_for_an_unknown_reason_promises_no_other_method(self) -> None:
         cluster = self.start_services(size=1)
         [member] = cluster.members
@@ -218,6 +255,8 @@ class Rebuilds(RepairTest):
         section = {"name": "shop", "endpoints": cluster.endpoints, "backup": backup}
         config.write_text(json.dumps({"clusters": [section]}))
         self.warden("backup", "take", "--config.file", config)
+        elsewhere = ("--config.file", self.configure(cluster, "on-another-host"))
+        self.warden("backup", "take", *elsewhere)
         self.kill(cluster)
         for member in (second, third):
             shutil.rmtree(member.data / "member")
@@ -227,6 +266,9 @@ class Rebuilds(RepairTest):
         output = self.warden("recover", "--yes", "--host", host, "--config.file", config)
         self.assertEqual(["No writes will be lost."], re.findall("LOSS +(.*)", output), output)
         self.assertEqual(read_all(cluster, member=first), read_all(cluster, member=third))
+
+        # An instance that took no part in the rebuild does not mistake it for data loss.
+        self.warden("status", *elsewhere)
 
     def test_after_a_switch_to_tls_the_rebuild_works_or_changes_nothing(self) -> None:
         plain = self.stop_at_the_end(self.start_services())
