@@ -210,6 +210,40 @@ class LostControlPlane(unittest.TestCase):
         self.recover("--yes", f"--from={earlier}")
         self.assert_recovered()
 
+    def test_an_unfit_node_is_refused_before_it_is_changed(self) -> None:
+        self.install(1)
+        [files] = self.files
+        mounted = Path("/var/log/audit")
+        self.hosts[0].path(mounted).mkdir(parents=True)
+        files.add_pod("auditor", mounted, "Directory")
+        self.back_up()
+        self.replace_nodes()
+        [host] = self.hosts
+        name = host.run("hostname").out.strip()
+
+        def check_refusal(cause: str, fix: str) -> None:
+            self.assertIn(cause, self.recover("--yes", code=1).err)
+            self.assertFalse(host.path("/etc/kubernetes/manifests").exists())
+            host.must("systemctl", "is-active", "kubelet")
+            host.shell(fix)
+
+        # The node has all the problems, and each run reports the first that is left.
+        host.write("/var/lib/etcd/member/snap/db", "left over")
+        host.path(KUBELET_CONFIG).mkdir(parents=True)
+        host.write("/etc/kubernetes/pki/ca.crt", "of another cluster")
+        host.path("/usr/local/sbin/kubectl").unlink()
+        host.shell("for each in $(which -a kubectl); do mount --bind /dev/null $each; done")
+        host.must("hostname", "renamed")
+        check_refusal("still has data", "rm -r /var/lib/etcd/member")
+        check_refusal("move it away", f"rmdir {KUBELET_CONFIG}")
+        check_refusal("CA certificate of another cluster", "rm -r /etc/kubernetes")
+        check_refusal("kubectl is not in PATH", "true")
+        write_script(host, "kubectl", KUBECTL)
+        check_refusal(str(mounted), f"mkdir -p {mounted}")
+        check_refusal(f"set-hostname {name}", f"hostname {name}")
+        self.recover("--dry-run")
+        self.assert_untouched()
+
     def test_a_deleted_pki_and_a_new_address_lead_to_their_procedures(self) -> None:
         self.install(1)
         self.back_up()

@@ -72,13 +72,13 @@ class NodeFiles:
         replace(pod["spec"]["volumes"], hostPath={"path": str(path.parent)})
         self.write(API_SERVER, yaml.safe_dump(pod))
 
-    def add_pod(self, name: str, path: Path) -> None:
-        """Adds a static pod that mounts one file."""
+    def add_pod(self, name: str, path: Path, kind: str = "File") -> None:
+        """Adds a static pod that mounts one file or directory."""
         mount = {"name": "config", "mountPath": f"/usr/local{path}", "readOnly": True}
         spec = {
             "hostNetwork": True,
             "containers": [{"name": name, "image": name, "volumeMounts": [mount]}],
-            "volumes": [{"name": "config", "hostPath": {"path": str(path), "type": "File"}}],
+            "volumes": [{"name": "config", "hostPath": {"path": str(path), "type": kind}}],
         }
         pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
         self.write(MANIFESTS / f"{name}.yaml", yaml.safe_dump(pod))
