@@ -6,8 +6,8 @@
 
 namespace warden::doctor {
 
-// Marks a local member as unhealthy if it competes with another etcd for its port, or if the
-// kubelet keeps stopping it.
+// Marks a local member as unhealthy if it competes with another etcd for its port, if the
+// kubelet keeps stopping it, or if the hosts in its settings have formed a second cluster.
 void AddHostProblems(Files& files, WallTime now, diagnosis::Verdict& verdict);
 
 }  // namespace warden::doctor
