@@ -337,6 +337,23 @@ Result<int> RunStatusInDaemon(Console& console, const StatusFlags& flags,
   return ended->succeeded() ? kSuccess : kFailed;
 }
 
+// On k0s, a follower cannot tell whether the other followers work. That is normal there, so it is
+// no fault, but exit code 0 would claim more than is known.
+bool HasUncheckedHiddenMember(const diagnosis::Verdict& verdict) {
+  return std::ranges::any_of(verdict.members, [](const diagnosis::MemberVerdict& each) {
+    return each.is_hidden && each.state == diagnosis::MemberState::kUnknown;
+  });
+}
+
+void SuggestLeader(diagnosis::Verdict& verdict) {
+  const diagnosis::MemberVerdict* leader = verdict.Find(verdict.leader_id);
+  if (!HasUncheckedHiddenMember(verdict) || leader == nullptr || !leader->is_hidden) return;
+  verdict.unchecked.push_back(
+      {.severity = Severity::kNotChecked,
+       .subject = "members",
+       .found = "all members can be checked only on the host of the leader, " + leader->Label()});
+}
+
 int RunStatus(Console& console, const StatusFlags& flags) {
   // The chart's pod disappears with etcd's data, so only its backups on the node show the loss.
   const setup::TargetScope scope{.containers = setup::ContainerUse::kAskDaemon,
@@ -382,13 +399,14 @@ int RunStatus(Console& console, const StatusFlags& flags) {
     const auto down =
         doctor::ExplainDownMembers(doctor::FindDownEtcds(MachineFiles(), verdict), verdict);
     doctor::AddHostProblems(MachineFiles(), clock.Now(), verdict);
+    SuggestLeader(verdict);
     const Findings credentials =
         doctor::CheckCredentialCopies(MachineFiles(), target.cluster.tls, use, clock.Now());
     if (stop.stop_requested()) break;  // the answers were cut off
     if (flags.watches && is_terminal) console.cursor() << kClearScreen << std::flush;
     PrintStatus(console, format, target, {view, verdict, down, credentials, checkup.daemon_state()},
                 clock);
-    exit_code = verdict.IsHealthy() ? kSuccess : kFailed;
+    exit_code = verdict.IsHealthy() && !HasUncheckedHiddenMember(verdict) ? kSuccess : kFailed;
     if (WorstOf(credentials) == Severity::kError) exit_code = kFailed;
     if (flags.watches && format != Format::kJson)
       console.out << "\nchecked at " << Absolute(clock.Now()) << "\n";

@@ -40,7 +40,17 @@ def _status(world: World, warden: Warden) -> Opinion:
     result = warden.run("status", "-w", "json")
     rows = json.loads(result.out or "[]")
     healthy = {row.get("name") for row in rows if row["healthy"]}
-    return Opinion(result.code == 0 and not _is_partial(world, rows), healthy)
+    return Opinion(result.code == 0, healthy)
+
+
+def is_healthy_where_visible(world: World, warden: Warden) -> bool:
+    """Whether `status` finds nothing wrong, except that a k0s follower cannot check the others."""
+    if not _is_local_only(world):
+        return False
+    rows = json.loads(warden.run("status", "-w", "json").out or "[]")
+    causes = {each["cause"] for row in rows for each in row["findings"]}
+    is_fine = all(row["state"] in ("works", "unknown") and not row["faults"] for row in rows)
+    return _is_partial(world, rows) and is_fine and not causes & {"data_lost", "data_unknown"}
 
 
 def _health(world: World, warden: Warden) -> Opinion:

@@ -165,19 +165,28 @@ class SilentFollower(Scenario):
         world.ranks = world.cluster.leader_first()
         rank = 2 if world.ranks[1] == warden.member else 1
 
-        def await_state(state: str, exit_code: int) -> None:
+        def await_state(state: str) -> None:
             def is_shown() -> bool:
                 states = {each["name"]: each["state"] for each in warden.page()["members"]}
                 other = states.pop(world.ranks[rank].name)
                 return other == state and set(states.values()) == {"works"}
 
             wait_until(is_shown, 60, f"the other follower is {state}", interval=2)
-            expect(report, warden.run("status"), exit_code)
+            expect(report, warden.run("status"), 1)
 
         for fault in (MemberPaused(rank), LinkCut(rank, "all", "both-ways")):
-            await_state("unknown", 0)
+            await_state("unknown")
             with contextmanager(fault.apply)(world):
-                await_state("unreachable", 1)
+                await_state("unreachable")
+
+        def is_ok_on_leader() -> bool:
+            leader = world.cluster.leader_first()[0]
+            if leader != warden.member:
+                transfer = "maintenance/transfer-leadership"
+                leader.connect().call(transfer, LONG_TIMEOUT, targetID=warden.member.id)
+            return warden.run("status").code == 0
+
+        wait_until(is_ok_on_leader, 60, "status succeeds on the leader", interval=2)
 
 
 class PlacesTest(unittest.TestCase):

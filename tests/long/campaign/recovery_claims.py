@@ -7,6 +7,7 @@ from collections.abc import Callable
 from lab.service import Warden
 from lab.waiting import LabError, wait_until
 from lab.world import World
+from long.campaign.health_claims import is_healthy_where_visible
 from long.campaign.restore_claims import TOLERANCE, offered_spans, offered_times, restore_time
 
 RECOVERY_TIME = 60
@@ -71,7 +72,7 @@ def _recovers(world: World, warden: Warden, since: float) -> bool:
 
     def status() -> str | None:
         result = warden.run("status")
-        return str(result) if result.code != 0 else None
+        return None if result.code == 0 or is_healthy_where_visible(world, warden) else str(result)
 
     # The archive comes first, because a backup that a command asks for could wake it up.
     follows = holds("the archive", archive)
