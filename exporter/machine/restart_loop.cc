@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "exporter/base/number.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/machine/etcd_end.h"
@@ -41,6 +42,19 @@ PodRunTimes ReadRunTimes(const PodRun& run) {
     }
   }
   return times;
+}
+
+// The epoch if it is unknown.
+WallTime ReadBootTime(Files& files) {
+  constexpr std::size_t kStatBytesMax = std::size_t{4} << 20;
+  constexpr std::string_view kLabel = "btime ";
+  const std::string text =
+      files.ReadAll("/proc/stat", kStatBytesMax).IgnoreError("no reboot is assumed").value_or("");
+  for (const std::string_view line : Split(text, '\n')) {
+    if (line.starts_with(kLabel))
+      return WallTime(Seconds(ParseNumber<std::uint32_t>(line.substr(kLabel.size())).value_or(0)));
+  }
+  return {};
 }
 
 }  // namespace
@@ -85,7 +99,9 @@ std::optional<RestartLoop> FindRestartLoop(Files& files, const InstalledEtcd& et
   const auto edited = std::filesystem::last_write_time(directory, error);
   const auto runs = ReadPodRuns(files).IgnoreError("only root can read the kubelet's logs");
   if (error || !runs) return std::nullopt;
-  return FindRestartLoop(*runs, std::chrono::file_clock::to_sys(edited), now);
+  // A reboot explains a stop just as a moved manifest does.
+  return FindRestartLoop(
+      *runs, std::max<WallTime>(std::chrono::file_clock::to_sys(edited), ReadBootTime(files)), now);
 }
 
 }  // namespace warden::machine

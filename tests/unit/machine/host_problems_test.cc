@@ -5,6 +5,7 @@
 #include "exporter/machine/port_conflict.h"
 #include "exporter/machine/restart_loop.h"
 #include "tests/unit/support/memory_files.h"
+#include "tests/unit/support/temp_dir.h"
 
 namespace warden::machine {
 namespace {
@@ -48,6 +49,24 @@ TEST(RestartLoopTest, OrdinaryStopsAreNoLoop) {
   EXPECT_FALSE(IsLoop({rotated}, 90)) << "the start is unknown";
   const PodRun crashed{6, {PodLogLine(85, "walpb: crc mismatch", "fatal")}};
   EXPECT_FALSE(IsLoop({MakePodRun(5, 0, 80), crashed}, 90)) << "the crash explains more";
+}
+
+TEST(RestartLoopTest, ARebootExplainsTheStop) {
+  const testing::TempDir dir;
+  const Files::Path manifests = dir / "manifests";
+  std::filesystem::create_directory(manifests);
+  std::filesystem::last_write_time(manifests, std::chrono::file_clock::from_sys(LoopTime(-900)));
+  testing::MemoryFiles files;
+  const auto write = [&](const Files::Path& path, const std::string& text) {
+    ASSERT_TRUE(files.MakeDirectories(path.parent_path()).ok());
+    ASSERT_TRUE(WriteAtomically(files, path, text).ok());
+  };
+  write("/var/log/pods/kube-system_etcd-a_1/etcd/5.log", Join(MakePodRun(5, 0, 80).lines, "\n"));
+  const InstalledEtcd etcd{.source = (manifests / "etcd.yaml").string()};
+  write("/proc/stat", "ctxt 7\nbtime 1799999970\nprocesses 9\n");
+  EXPECT_TRUE(FindRestartLoop(files, etcd, LoopTime(120))) << "booted before the run";
+  write("/proc/stat", "ctxt 7\nbtime 1800000100\nprocesses 9\n");
+  EXPECT_FALSE(FindRestartLoop(files, etcd, LoopTime(120)));
 }
 
 TEST(RestartLoopTest, TellsAMemberWithoutAQuorumApart) {
