@@ -25,6 +25,11 @@ std::string AdviceOn(const etcd::RpcError& error) {
   return error.remedy.empty() ? "check the etcd log" : error.remedy;
 }
 
+// The diagnosis blames this host's network or DNS, and CheckHealth reports why.
+bool IsBlockedFromHere(const health::Member& member) {
+  return member.blind_spot == Cause::kPathBlocked || member.blind_spot == Cause::kLookupFailed;
+}
+
 Finding CheckEndpoint(const EndpointView& endpoint, const ClusterFacts& facts) {
   Finding check{.subject = "endpoint " + endpoint.endpoint.url};
   // Several endpoints can lead to one member.
@@ -53,7 +58,8 @@ Finding CheckEndpoint(const EndpointView& endpoint, const ClusterFacts& facts) {
       if (finding.cause == Cause::kNoConnection && !finding.advice.empty())
         check.advice = finding.advice;
     }
-    if (std::ranges::count(facts.down, endpoint.endpoint.url, &DownMember::endpoint) > 0)
+    if (std::ranges::count(facts.down, endpoint.endpoint.url, &DownMember::endpoint) > 0 ||
+        (is_known && IsBlockedFromHere(*member)))
       check.advice = "see \"health\" below";
     if (is_known && member->is_obsolete) check.severity = Severity::kWarning;
     return check;
@@ -105,6 +111,14 @@ Finding JudgeUncovered(const etcd::Member& member, bool is_reached, const Cluste
     return check;
   }
   check.severity = Severity::kError;
+  const auto is_blocked = [&](const health::Member& each) {
+    return each.id == member.id && IsBlockedFromHere(each);
+  };
+  if (std::ranges::any_of(facts.health.members, is_blocked)) {
+    check.found = "cannot be reached from this host at its advertised client URLs, " + urls;
+    check.advice = "see \"health\" below, or add an endpoint that reaches the member";
+    return check;
+  }
   check.found = "is not responding at its advertised client URLs, " + urls;
   check.advice =
       "check that the member is running. If it is, add an endpoint that reaches it, or correct its "

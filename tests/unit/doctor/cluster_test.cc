@@ -108,6 +108,19 @@ TEST_F(ClusterCheck, NamesMembersThatNoEndpointReaches) {
   EXPECT_EQ(CheckCoverage(Facts()).front().severity, Severity::kError);
 }
 
+TEST_F(ClusterCheck, DoesNotBlameAMemberBehindAFirewall) {
+  FailStatus(view_.endpoints[2]);
+  for (const bool is_discovered : {false, true}) {
+    view_.endpoints[2].discovered = is_discovered;
+    ClusterFacts facts = Facts();
+    facts.health.members.at(2).blind_spot = Cause::kPathBlocked;
+    const Finding check = is_discovered ? CheckCoverage(facts).at(0) : CheckEndpoints(facts).at(2);
+    EXPECT_EQ(check.severity, Severity::kError);
+    EXPECT_EQ(check.found.find("not responding"), std::string::npos) << check.found;
+    EXPECT_TRUE(testing::HasParts(check.advice.Format(), {"\"health\""}));
+  }
+}
+
 // It is one endpoint's trouble, and said there.
 TEST_F(ClusterCheck, DoesNotCallASilentEndpointsMemberUncovered) {
   FailStatus(view_.endpoints[2]);
