@@ -32,7 +32,7 @@ bool HasDefaultAddress(const EtcdCandidate& etcd) {
 
 // Whether a plaintext etcd, running or not, owns 127.0.0.1:2379.
 bool IsDefaultInUse(const Candidates& candidates) {
-  bool is_down = candidates.default_address.hangs;
+  bool is_down = candidates.default_address.hangs && !candidates.default_address.drops_packets;
   bool is_leftover = false;  // the port now belongs to an etcd with TLS
   for (const EtcdCandidate& etcd : candidates.local) {
     const machine::ClientAccess& access = etcd.access.value();

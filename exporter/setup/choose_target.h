@@ -34,6 +34,7 @@ struct BackupCandidate {
 struct DefaultAddress {
   bool responds = false;
   bool hangs = false;
+  bool drops_packets = false;  // it hangs because no connection is accepted or refused
   std::set<std::string> member_addresses = {};
 };
 

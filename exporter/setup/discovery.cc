@@ -15,6 +15,7 @@
 #include "exporter/etcd/cluster.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/machine/kubeadm_checks.h"
+#include "exporter/machine/listens.h"
 #include "exporter/recover/database.h"
 #include "exporter/recover/look.h"
 #include "exporter/workload/containers.h"
@@ -25,6 +26,7 @@ namespace {
 using machine::InstalledEtcd;
 
 constexpr Seconds kProbeTime{2};
+constexpr Milliseconds kConnectTime{500};  // on loopback
 constexpr Seconds kResolveTime{5};
 constexpr const char* kUsualBackups = "/var/lib/etcd-warden";
 
@@ -149,6 +151,12 @@ class Discovery {
     DefaultAddress& result = found_.default_address;
     result.responds = etcd::IsAnswered(answer.status) || answer.has_answered;
     result.hangs = answer.status.error && etcd::SaysNoAnswer(*answer.status.error);
+    if (result.hangs && !result.responds) {
+      // The kernel accepts connections for a frozen etcd, which tells it from a firewall.
+      const auto tcp =
+          machine::AskAddress(env_.resolver, answer.endpoint.url, env_.After(kConnectTime));
+      result.drops_packets = tcp.ok() && *tcp == TcpAnswer::kSilent;
+    }
     for (const etcd::Member& member : etcd::AgreedMembers(view).value_or(etcd::MemberList())) {
       for (const std::string& url : member.client_urls)
         result.member_addresses.insert(etcd::AddressOf(url));

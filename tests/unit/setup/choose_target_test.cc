@@ -42,6 +42,7 @@ enum Fact {
   kFileIsDenied,
   kDefaultResponds,
   kDefaultHangs,
+  kDefaultDrops,
   kUnusedUnit,
   kStoppedPlain,
   kTlsService,
@@ -127,7 +128,8 @@ class ChooseTargetTest : public ::testing::Test {
     if (Has(kFileIsDenied))
       found.config = Status(Code::kPermissionDenied, "denied", {}, kAccessDenied);
     found.default_address.responds = Has(kDefaultResponds);
-    found.default_address.hangs = Has(kDefaultHangs);
+    found.default_address.hangs = Has(kDefaultHangs) || Has(kDefaultDrops);
+    found.default_address.drops_packets = Has(kDefaultDrops);
     for (const auto& [fact, url] :
          {std::pair(kUnusedUnit, "http://127.0.0.1:2379"),
           std::pair(kStoppedPlain, "http://127.0.0.1:2379"),
@@ -200,6 +202,15 @@ TEST_F(ChooseTargetTest, KeepsScriptsOnTheDefaultOfEtcdctl) {
       {{kSearchFails, kPublished}, "refused"},
   });
   EXPECT_TRUE(testing::HasParts(refusals_, {"EIO"}));
+}
+
+TEST_F(ChooseTargetTest, DoesNotTakeAFirewallForAFrozenEtcd) {
+  Check({
+      {{kDefaultHangs, kInstalledFile}, "http://127.0.0.1:2379"},
+      {{kDefaultDrops, kInstalledFile}, "installed.yaml http://file:2379"},
+      {{kDefaultDrops, kInstalledFile, kUnusedUnit}, "installed.yaml http://file:2379"},
+      {{kDefaultDrops, kInstalledFile, kStoppedPlain}, "http://127.0.0.1:2379"},
+  });
 }
 
 TEST_F(ChooseTargetTest, NeverIgnoresAFileThatCannotBeLoaded) {
