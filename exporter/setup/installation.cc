@@ -95,6 +95,14 @@ Files::Path SampleOf(const Installation& installation) {
   return installation.config_file.string() + ".sample";
 }
 
+// Fails if the directory has files.
+Status RemoveNewDirectory(Files& files, const Files::Path& path) {
+  // The test of a destination runs rclone, which creates these in the service's home directory.
+  for (const char* leftover : {".config/rclone", ".config"})
+    files.RemoveDirectory(path / leftover).IgnoreError("the removal of its parent then fails");
+  return files.RemoveDirectory(path);
+}
+
 }  // namespace
 
 Status Install(Files& files, const Installation& installation, const std::stop_token& stop,
@@ -157,8 +165,8 @@ Status Uninstall(Files& files, const Installation& installation,
       removed = files.RenameNew(*path, installation.config_file);
     } else {
       // A directory into which somebody has put files stays.
-      removed =
-          entry.ok() && entry->is_directory ? files.RemoveDirectory(*path) : files.Remove(*path);
+      removed = entry.ok() && entry->is_directory ? RemoveNewDirectory(files, *path)
+                                                  : files.Remove(*path);
     }
     if (first.ok()) first = removed;
   }

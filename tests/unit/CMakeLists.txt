@@ -294,7 +294,7 @@ warden_test(doctor_test
 
 warden_test(setup_test
   SOURCES setup/choose_target_test.cc setup/credential_watcher_test.cc setup/key_file_test.cc
-          setup/rclone_settings_test.cc
+          setup/installation_test.cc setup/rclone_settings_test.cc
           setup/rule_overrides_test.cc
   DEPENDS warden_setup warden_test_databases)
 
