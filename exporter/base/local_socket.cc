@@ -1,5 +1,7 @@
 #include "exporter/base/local_socket.h"
 
+#include <fcntl.h>
+#include <poll.h>
 #include <sys/stat.h>
 
 #include <array>
@@ -12,6 +14,26 @@ namespace {
 constexpr std::size_t kLocalRequestBytesMax = 4096;
 constexpr std::size_t kLocalReplyBytesMax = 64UL << 20;
 constexpr Seconds kLocalClientTimeout{30};
+constexpr int kLocalSocketCheckMilliseconds = 2000;
+
+Status BindPrivately(const Socket& socket, const Files::Path& path) {
+  // Linux gives the file the mode of the unbound socket, so it is never open to other users.
+  if (::fchmod(socket.get(), 0600) < 0 || !socket.BindUnix(path.native()))
+    return SystemError("create", path);
+  return {};
+}
+
+// Without its file, clients would take the server for stopped. A socket can be bound only once, so
+// a new one takes over the listener's descriptor.
+Status RecreateIfDeleted(const Socket& listener, const Files::Path& path) {
+  struct stat info = {};
+  if (::lstat(path.c_str(), &info) == 0 || errno != ENOENT) return {};
+  const Socket fresh(AF_UNIX, SOCK_STREAM);
+  WARDEN_RETURN_IF_ERROR(BindPrivately(fresh, path));
+  if (::listen(fresh.get(), SOMAXCONN) < 0 || ::dup3(fresh.get(), listener.get(), O_CLOEXEC) < 0)
+    return SystemError("listen on", path);
+  return {};
+}
 
 Status SendLocalMessage(const Socket& socket, std::string_view bytes, const Deadline& deadline) {
   WARDEN_RETURN_IF_ERROR(socket.Send(bytes, deadline));
@@ -36,9 +58,7 @@ Result<std::string> ReceiveLocalMessage(const Socket& socket, std::size_t bytes_
 Result<std::unique_ptr<LocalServer>> LocalServer::Start(const Files::Path& path, Handler handler) {
   auto server = std::make_unique<LocalServer>();
   const Socket& listener = server->listener_;
-  // Linux gives the file the mode of the unbound socket, so it is never open to other users.
-  if (::fchmod(listener.get(), 0600) < 0 || !listener.BindUnix(path.native()))
-    return SystemError("create", path);
+  WARDEN_RETURN_IF_ERROR(BindPrivately(listener, path));
   server->path_ = path;
   if (::listen(listener.get(), SOMAXCONN) < 0) return SystemError("listen on", path);
   server->handler_ = std::move(handler);
@@ -47,13 +67,20 @@ Result<std::unique_ptr<LocalServer>> LocalServer::Start(const Files::Path& path,
 }
 
 LocalServer::~LocalServer() {
-  if (!path_.empty()) ::unlink(path_.c_str());
   acceptor_.request_stop();
-  ::shutdown(listener_.get(), SHUT_RDWR);  // wakes accept4
+  ::shutdown(listener_.get(), SHUT_RDWR);  // wakes poll and accept4
+  // The acceptor must end first, or it could create the file again.
+  if (acceptor_.joinable()) acceptor_.join();
+  if (!path_.empty()) ::unlink(path_.c_str());
 }
 
 void LocalServer::Accept(const std::stop_token& stop) {
   while (!stop.stop_requested()) {
+    pollfd wanted{.fd = listener_.get(), .events = POLLIN, .revents = 0};
+    if (::poll(&wanted, 1, kLocalSocketCheckMilliseconds) == 0) {
+      RecreateIfDeleted(listener_, path_).IgnoreError("its directory may be back later");
+      continue;
+    }
     const auto client = std::make_shared<Socket>(
         ::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
     if (client->get() < 0) {

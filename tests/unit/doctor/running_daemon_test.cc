@@ -86,6 +86,22 @@ TEST_F(DaemonSocket, GivesUpOnADaemonThatHangs) {
   release.set_value();
 }
 
+TEST(LocalSocket, ComesBackAfterItsDirectoryIsEmptied) {
+  const testing::TempDir dir("/tmp");
+  const auto echo = [](const std::string& request) { return request; };
+  auto server = *LocalServer::Start(dir / "s", echo);
+  ASSERT_TRUE(std::filesystem::remove(dir / "s"));
+  const Deadline deadline = Env().After(Seconds(20));
+  while (!LocalClient().Connect(dir / "s").ok() && SystemClock().Steady() < deadline.at)
+    Pause(Milliseconds(50), deadline.stop);
+  const LocalClient client;
+  ASSERT_TRUE(client.Connect(dir / "s").ok());
+  EXPECT_EQ(*client.Ask("hello", deadline), "hello");
+  EXPECT_EQ(std::filesystem::status(dir / "s").permissions(), std::filesystem::perms(0600));
+  server.reset();
+  EXPECT_FALSE(std::filesystem::exists(dir / "s"));
+}
+
 TEST(LocalSocket, IsPrivateAndLimitsRequests) {
   const testing::TempDir dir("/tmp");
   const auto reply = [](const std::string& /*request*/) { return std::string(4 << 20, 'x'); };
