@@ -93,11 +93,12 @@ Finding DescribeRoundTrip(offsite::RoundTrip reached, const config::DestinationC
   const std::string uploaded = "a test file was uploaded to " + destination.remote;
   const char* advice = "after the first backup, run the command in recovery.key with --dry-run";
   if (reached == offsite::RoundTrip::kUploaded) {
+    // Credentials that cannot list may still read a file by its name, as Azure's always can.
     return {.severity = Severity::kNotChecked,
             .found = uploaded +
-                     "; the credentials are write-only, so reading was not tested, and the cluster "
-                     "was not compared with any earlier host's backups",
-            .advice = fmt::format("{} and credentials that can read", advice)};
+                     "; the credentials lack list or read permission, so it was not read back, and "
+                     "the cluster was not compared with any earlier host's backups",
+            .advice = fmt::format("{} and credentials that can list and read", advice)};
   }
   if (reached == offsite::RoundTrip::kRestored) {
     return {.found = uploaded +

@@ -86,7 +86,8 @@ Result<std::string> MatchLatestCopy(config::DestinationConfig destination, const
   }
   const auto copies = offsite::AskForCopies(destination, env.After(timeout));
   if (!copies.ok() && destination.put_only && !offsite::IsAboutDestination(copies.error().code()))
-    return destination.name + " is write-only, so no copy was read";
+    return destination.name +
+           " cannot be listed or read with these credentials, so no copy was tested";
   WARDEN_RETURN_IF_ERROR(copies.status().WithContext("read " + destination.name + " with it"));
   if (!copies->newest) return destination.name + " has no copy yet";
 
@@ -94,9 +95,11 @@ Result<std::string> MatchLatestCopy(config::DestinationConfig destination, const
   const std::string what = fmt::format("backup {} at {}", copy.manifest.id, destination.name);
   if (backup::Prove(copy.text, key.kit.keys) == backup::ManifestProof::kForged)
     return KeyMismatch("it lacks the key that signed " + what, "add the earlier signing key to it");
-  if (copy.manifest.stored)
-    WARDEN_RETURN_IF_ERROR(
-        MatchRecipients(key, copy.manifest.stored->recipients, what, env).status());
+  if (const auto& stored = copy.manifest.stored) {
+    if (stored->encryption == "age" && stored->recipients.empty())
+      return "the age recipients of " + what + " are not recorded, so it was not tested";
+    WARDEN_RETURN_IF_ERROR(MatchRecipients(key, stored->recipients, what, env).status());
+  }
   return "it also matches " + what;
 }
 
