@@ -10,6 +10,7 @@
 #include "exporter/doctor/disk_budget.h"
 #include "exporter/doctor/disk_floor.h"
 #include "exporter/drill/programs.h"
+#include "exporter/health/assess.h"
 #include "exporter/health/overview.h"
 #include "exporter/machine/backup_disk.h"
 
@@ -74,7 +75,17 @@ Findings CheckRoom(const config::BackupConfig& config, DiskUse use, Files& files
 
 }  // namespace
 
-Findings CheckBackupPolicy(const config::ClusterConfig& cluster, bool has_webhook) {
+bool HasRecentManualBackup(const backup::Subject& catalog) {
+  const backup::SummaryPtr& listing = catalog.listing;
+  if (!listing || !listing->newest_good ||
+      listing->newest_good->trigger.kind != backup::TriggerKind::kManual) {
+    return false;
+  }
+  const std::optional<WallTime> saved = backup::LastSaved(*listing, catalog.jobs, catalog.now);
+  return saved && catalog.now - *saved <= health::BackupAgeLimit(catalog);
+}
+
+Findings CheckBackupPolicy(const config::ClusterConfig& cluster, bool has_trigger) {
   const auto note = [&](std::string found, std::string advice) {
     return Finding{.severity = Severity::kNote,
                    .subject = "backup policy",
@@ -87,7 +98,7 @@ Findings CheckBackupPolicy(const config::ClusterConfig& cluster, bool has_webhoo
   if (cluster.backup->schedules.empty()) {
     checks.push_back(note("there is no schedule, so backups only run on alerts or on demand",
                           "add `schedules: [{every: 1h}]` to the `backup` section"));
-    if (!has_webhook) checks.back().severity = Severity::kWarning;
+    if (!has_trigger) checks.back().severity = Severity::kWarning;
   }
   if (!cluster.backup->retention) {
     checks.push_back(

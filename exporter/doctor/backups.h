@@ -13,8 +13,13 @@
 
 namespace warden::doctor {
 
-// What is configured, and what is missing in it. Pure.
-Findings CheckBackupPolicy(const config::ClusterConfig& cluster, bool has_webhook);
+// Whether a command took the latest backup within the age limit. Nothing else shows that a cron job
+// runs.
+bool HasRecentManualBackup(const backup::Subject& catalog);
+
+// What is configured, and what is missing in it. `has_trigger`: alerts or an external job start
+// backups. Pure.
+Findings CheckBackupPolicy(const config::ClusterConfig& cluster, bool has_trigger);
 
 // That the directory can be written to, by whoever runs this, and has room for a database of that
 // size; 0: unknown. And that its newest good backup is as young as it should be.

@@ -155,6 +155,8 @@ void ExamineBackups(const health::Sources& sources, const etcd::ClusterView& vie
   std::optional<std::uint64_t> quota;
   for (const auto& member : verdict.members) quota = std::max(quota, member.quota.bytes);
   const health::BackupFacts facts = health::GatherBackups(sources, health::ReadDisk(sources));
+  const bool has_trigger = options.has_webhook || HasRecentManualBackup(facts.catalogue);
+  Append(checks, CheckBackupPolicy(cluster, has_trigger));
   Append(checks, CheckCatalogue(sources, facts, database.bytes, quota));
   Append(checks, CheckUpgrade(cluster, view, env.files));
   const Findings destinations = CheckDestinations(cluster, copies, env);
@@ -241,11 +243,11 @@ Examination ExamineCluster(const config::ClusterConfig& cluster, const ExamineOp
   if (cluster.name.empty()) return ExamineUnconfigured(std::move(checks), verdict, options, env);
   Append(checks, CheckControlPlaneFiles(cluster, view, options.kit != nullptr, in_time(), env));
   notice.reset();
-  Append(checks, CheckBackupPolicy(cluster, options.has_webhook));
   Examination result{std::move(checks)};
   if (cluster.backup) {
     ExamineBackups(sources, view, verdict, checkup.daemon_state(), options, env, result);
   } else {
+    Append(result.checks, CheckBackupPolicy(cluster, options.has_webhook));
     result.recovery = health::AssessWithoutBackups();
   }
   for (Finding& check : result.checks) check.cluster = cluster.name;

@@ -186,6 +186,23 @@ TEST(BackupPolicy, NamesWhatIsMissing) {
   EXPECT_TRUE(CheckBackupPolicy(cluster, false).empty());
 }
 
+TEST(BackupPolicy, OnlyARecentManualBackupShowsThatACronJobRuns) {
+  const auto has_job = [](backup::TriggerKind trigger, Seconds age) {
+    backup::Listing listing;
+    listing.backups = {backup::MakeManifest(backup::IdOfBackup(1), backup::SnapshotFile())};
+    listing.backups.front().trigger.kind = trigger;
+    backup::Subject catalog;
+    catalog.listing = backup::Summarize(listing);
+    catalog.objective = Seconds(3600);
+    catalog.now = listing.backups.front().created + age;
+    return HasRecentManualBackup(catalog);
+  };
+  EXPECT_TRUE(has_job(backup::TriggerKind::kManual, Seconds(3000)));
+  EXPECT_FALSE(has_job(backup::TriggerKind::kManual, Seconds(4000)));
+  EXPECT_FALSE(has_job(backup::TriggerKind::kSchedule, Seconds(60))) << "it was removed since";
+  EXPECT_FALSE(HasRecentManualBackup({}));
+}
+
 class DestinationCheck : public ::testing::Test {
  protected:
   DestinationCheck() { cluster_.backup.emplace(); }
@@ -246,6 +263,7 @@ TEST_F(DestinationCheck, UploadsWithWriteOnlyCredentialsAndReportsReadingAsUntes
        .storage = {.endpoint = "http://127.0.0.1:" + std::to_string(store.port())}});
   EXPECT_EQ(check.severity, Severity::kNotChecked) << check.found;
   EXPECT_NE(store.object(), "");
+  EXPECT_EQ(check.found.find("write-only"), std::string::npos) << "only a listing was refused";
 }
 
 TEST_F(DestinationCheck, UsesOnlyTheEnvironmentOfTheService) {
