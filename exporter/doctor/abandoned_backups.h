@@ -1,5 +1,5 @@
 // Without a configuration for the local etcd, `status` and `doctor` simply check its health. This
-// tells that case from an installation that used to back it up, and has stopped doing so.
+// distinguishes that case from an installation that used to back it up, and has stopped.
 #pragma once
 
 #include <cstdint>

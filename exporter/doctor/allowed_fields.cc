@@ -87,7 +87,7 @@ bool HasKnownMetricPrefix(std::string_view name) {
                              [&](std::string_view prefix) { return name.starts_with(prefix); });
 }
 
-// Takes name="value". Escapes, commas and spaces in a value are never allowed.
+// `label` has the form name="value". Escapes, commas and spaces in a value are never allowed.
 bool IsAllowedLabel(std::string_view label) {
   const std::vector<std::string_view> parts = Split(label, '"');
   if (parts.size() != 3 || !parts[0].ends_with('=') || !parts[2].empty()) return false;
@@ -130,39 +130,40 @@ Json FilterSetting(const config::TreeNode& node, const config::TreeNode& setting
 
 Json FilterFinding(const Finding& finding) {
   // A subject names a check and its endpoint, member, unit or destination. It never quotes data.
-  Json kept{{"severity", SeverityName(finding.severity)},
-            {"cluster", finding.cluster},
-            {"subject", Redact(finding.subject)},
-            {"cause", CauseName(finding.cause)},
-            {"alert", finding.alert},
-            {"member", Redact(finding.member)},
-            {"peer", Redact(finding.peer)},
-            {"since", TimeOrNull(finding.since)}};
+  Json filtered{{"severity", SeverityName(finding.severity)},
+                {"cluster", finding.cluster},
+                {"subject", Redact(finding.subject)},
+                {"cause", CauseName(finding.cause)},
+                {"alert", finding.alert},
+                {"member", Redact(finding.member)},
+                {"peer", Redact(finding.peer)},
+                {"since", TimeOrNull(finding.since)}};
   if (std::ranges::count(kCausesWithFigures, finding.cause) > 0 ||
       IsAllowed(kSubjectsWithFigures, finding.subject)) {
-    kept["found"] = Redact(finding.found);
+    filtered["found"] = Redact(finding.found);
   } else if (finding.severity != Severity::kOk) {
-    kept["phrases"] = FindKnownPhrases(finding.found);
+    filtered["phrases"] = FindKnownPhrases(finding.found);
   }
   // The text of this check can also quote a TLS error, but its problems are only expiry dates.
   if (finding.subject == "certificates") {
-    for (const std::string& problem : finding.problems) kept["expiry"].push_back(Redact(problem));
+    for (const std::string& problem : finding.problems)
+      filtered["expiry"].push_back(Redact(problem));
   }
-  return kept;
+  return filtered;
 }
 
-std::string FilterMetrics(std::string_view page) {
-  std::string kept;
+std::string FilterMetrics(std::string_view exposition) {
+  std::string filtered;
   std::size_t omitted = 0;
-  for (const std::string_view line : Split(page, '\n')) {
+  for (const std::string_view line : Split(exposition, '\n')) {
     if (line.empty() || line.starts_with('#')) continue;
     if (IsAllowedSeries(line)) {
-      kept.append(line).append("\n");
+      filtered.append(line).append("\n");
     } else {
       ++omitted;
     }
   }
-  return kept + fmt::format("# {} series omitted\n", omitted);
+  return filtered + fmt::format("# {} series omitted\n", omitted);
 }
 
 Json FilterConfig(const config::TreeNode& root) {

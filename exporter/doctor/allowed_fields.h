@@ -14,7 +14,7 @@ namespace warden::doctor {
 Json FilterFinding(const Finding& finding);
 
 // Keeps the series with a known name prefix and only known labels, and counts the others.
-std::string FilterMetrics(std::string_view page);
+std::string FilterMetrics(std::string_view exposition);
 
 // The configuration must be valid, because its keys are copied.
 Json FilterConfig(const config::TreeNode& root);

@@ -190,26 +190,26 @@ Json FilterLogLine(std::string_view line) {
   const std::string_view entry = WithoutViewerPrefix(line);
   const ParsedJson fields = ParseLogFields(machine::WithoutLogPrefix(entry));
   const auto field = [&](std::string_view name) { return FindString(fields, name).value_or(""); };
-  Json kept = Json::object();
+  Json filtered = Json::object();
 
   const std::string time = fields.contains("ts") ? field("ts") : std::string(entry);
   std::string_view timestamp = LeadingTimestamp(time);
   if (timestamp.empty()) timestamp = LeadingSyslogTime(line);
-  if (!timestamp.empty()) kept["time"] = timestamp;
+  if (!timestamp.empty()) filtered["time"] = timestamp;
   for (const LevelSpelling& level : kLevelSpellings) {
-    if (field("level") == level.name) kept["level"] = level.name;
+    if (field("level") == level.name) filtered["level"] = level.name;
   }
-  kept["phrases"] = FindKnownPhrases(field("msg") + "\n" + field("error"));
-  if (IsGoSourceLocation(field("caller"))) kept["caller"] = field("caller");
+  filtered["phrases"] = FindKnownPhrases(field("msg") + "\n" + field("error"));
+  if (IsGoSourceLocation(field("caller"))) filtered["caller"] = field("caller");
 
   for (const std::string_view name : kLogQuantityFields) {
-    if (const auto number = FindInteger(fields, name)) kept[std::string(name)] = *number;
-    if (IsQuantity(field(name))) kept[std::string(name)] = field(name);
+    if (const auto number = FindInteger(fields, name)) filtered[std::string(name)] = *number;
+    if (IsQuantity(field(name))) filtered[std::string(name)] = field(name);
   }
   for (const std::string_view name : kLogMemberFields) {
-    if (const auto id = ParseId(field(name)); id.ok()) kept[std::string(name)] = FormatId(*id);
+    if (const auto id = ParseId(field(name)); id.ok()) filtered[std::string(name)] = FormatId(*id);
   }
-  return kept;
+  return filtered;
 }
 
 }  // namespace warden::doctor

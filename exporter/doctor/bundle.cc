@@ -52,7 +52,7 @@ Result<std::string> CollectIncidents(const config::ClusterConfig& cluster, Files
   return FormatBundleJson(incidents);
 }
 
-// The JSON of `status` and of the page is not reused, because it quotes error messages.
+// The JSON of `status` and of the status page is not reused, because it quotes error messages.
 Json SummarizeEndpoint(const etcd::EndpointView& endpoint) {
   Json summary{{"endpoint", Redact(endpoint.endpoint.url)}};
   if (endpoint.certificate) {

@@ -16,8 +16,8 @@ namespace {
 
 constexpr const char* kRestartAdvice = "restart the service: `sudo systemctl restart etcd-warden`";
 
-// Returns the service with only the credentials that `tls` uses. There are none if the daemon runs
-// in another way.
+// Returns the service with only the credentials that `tls` uses. There are none if the daemon does
+// not run as that service.
 Result<InstalledService> ReadServiceFor(Files& files, const config::TlsConfig& tls,
                                         const CredentialUse& daemon) {
   const bool is_service =

@@ -11,7 +11,7 @@ namespace warden::doctor {
 
 // Where the daemon gets its TLS files.
 struct CredentialUse {
-  Files::Path credentials_directory = {};  // of the running process; empty: none, or unknown
+  Files::Path credentials_directory = {};  // the running daemon's; empty if none or unknown
   bool has_installed_config = false;
 };
 

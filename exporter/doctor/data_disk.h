@@ -1,4 +1,5 @@
-// The free space of the etcd members on this host. etcd exits when its disk is full.
+// Checks the free disk space of the etcd members on this host, because etcd exits when its disk is
+// full.
 #pragma once
 
 #include <vector>

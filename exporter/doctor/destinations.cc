@@ -105,7 +105,7 @@ Finding DescribeRoundTrip(offsite::RoundTrip reached, const config::DestinationC
   }
   Finding check{.found = uploaded +
                          " and read back; decryption needs the private key and was not tested"};
-  // Later on, the private key is supposed to be off this host.
+  // Only `init` is expected to have the private key, which is then moved off this host.
   if (has_key_file) {
     check.severity = Severity::kNotChecked;
     check.advice = fmt::format("{} and the age private key", advice);

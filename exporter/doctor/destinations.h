@@ -18,14 +18,14 @@ struct DestinationCheckOptions {
   const offsite::RecoveryKit* kit = nullptr;  // only `init` has the key file
 };
 
-// The destination as the service would use it. The caller must act as the service's user.
+// Returns the destination as the service would use it. The caller must act as the service's user.
 config::DestinationConfig WithServiceEnvironment(config::DestinationConfig destination,
                                                  const DestinationCheckOptions& options);
 
 Findings CheckDestinations(const config::ClusterConfig& cluster,
                            const DestinationCheckOptions& options, const Env& env);
 
-// Empty if the cause of the failure is not recognized.
+// Suggests a fix for a failed test of a destination. Empty if the cause is not recognized.
 Remedy AdviseOnFailedTry(const Status& tried, const config::DestinationConfig& destination);
 
 }  // namespace warden::doctor

@@ -9,14 +9,14 @@
 namespace warden::doctor {
 namespace {
 
-// The paths whose owners tell who else writes to the directory.
+// Returns the paths whose owners show who else writes to the directory.
 std::vector<Files::Path> ListOccupiedPaths(Files& files, Files::Path directory) {
   std::vector<Files::Path> paths;
   if (const auto entries = files.ListNames(directory); entries.ok()) {
     for (const DirectoryEntry& entry : *entries) paths.push_back(directory / entry.name);
     return paths;
   }
-  // A directory that cannot be listed may contain backups, and its parent can be closed as well.
+  // A directory that cannot be listed may contain backups, and its parent can be inaccessible too.
   while (!files.Owner(directory).ok() && directory.has_relative_path()) {
     directory = directory.parent_path();
   }

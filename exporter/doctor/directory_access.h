@@ -1,4 +1,4 @@
-// Advice for a destination directory that the service cannot use.
+// Suggests a fix for a destination directory that the service cannot use.
 #pragma once
 
 #include <cstdint>

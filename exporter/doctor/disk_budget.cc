@@ -21,7 +21,7 @@ Finding CheckRoomForBackup(const config::BackupConfig& config, const DiskUse& us
     check.found = fmt::format("the next backup does not fit: {}; {} more are needed", check.found,
                               FormatBytes(missing));
   }
-  // It is an error only if not even an operator could take a backup.
+  // It is an error only if even a manual backup would not fit.
   const bool is_exhausted = disk::Shortfall({.bytes = use.database_bytes}, use.space) > 0;
   check.severity = is_exhausted ? Severity::kError : Severity::kWarning;
   check.advice = "free some space, keep the backups on another disk, or review `disk.min_free`";

@@ -11,7 +11,7 @@ namespace warden::doctor {
 namespace {
 
 constexpr const char* kFloorSubject = "disk floor";
-// What earlier versions of `init` and the chart wrote for every Kubernetes node.
+// Earlier versions of `init` and the chart wrote this value for every Kubernetes node.
 constexpr int kFormerNodePercent = 17;
 
 Findings AdviseOnFloor(Severity severity, std::string found, const std::string& min_free) {

@@ -10,7 +10,7 @@
 namespace warden::doctor {
 namespace {
 
-// Gives one spelling to the addresses that lead to this host's loopback interface.
+// Normalizes the addresses that reach this host's loopback interface to 127.0.0.1.
 std::string CanonicalAddress(const std::string& url) {
   std::string address = etcd::AddressOf(url);
   for (const std::string_view host : {"localhost:", "0.0.0.0:", "[::]:", "[::1]:"}) {
@@ -19,7 +19,7 @@ std::string CanonicalAddress(const std::string& url) {
   return address;
 }
 
-// Names do not count, because another cluster on this host can use the same ones.
+// Member names are not compared, because another cluster on this host can use the same ones.
 bool IsDownAt(const diagnosis::MemberVerdict& member, const std::vector<std::string>& urls) {
   if (member.state != diagnosis::MemberState::kUnreachable || member.is_obsolete) return false;
   return HasEndpointIn(member, urls);
@@ -34,7 +34,7 @@ void DropConnectionAdvice(diagnosis::MemberVerdict& member, Findings& findings) 
   }
 }
 
-// The general advice for a member that does not respond is to read its log, which is at hand here.
+// The generic advice for a hung member is to read its log. On its own host, the log can be quoted.
 void QuoteCurrentErrors(const machine::DownEtcd& etcd, diagnosis::MemberVerdict& member,
                         Findings& findings) {
   if (!etcd.setup || etcd.setup->errors.empty()) return;
@@ -67,7 +67,7 @@ std::vector<machine::DownEtcd> FindDownEtcds(Files& files, const diagnosis::Verd
     if (!etcd.is_process && std::ranges::any_of(members, is_this))
       found.push_back(machine::InspectDownEtcd(files, etcd));
   }
-  // A unit without a log can be the unused one of a package, next to a container on its port.
+  // A unit without a log may be an unused packaged one, while a container serves the same port.
   const auto has_log = [](const machine::DownEtcd& etcd) { return !etcd.log.lines.empty(); };
   if (std::ranges::any_of(found, has_log)) return found;
 

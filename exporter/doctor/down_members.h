@@ -12,8 +12,8 @@ namespace warden::doctor {
 
 bool HasEndpointIn(const diagnosis::MemberVerdict& member, const std::vector<std::string>& urls);
 
-// Inspects the services, static pods and containers of this host that are behind the members that
-// do not respond. Does nothing if all respond.
+// Inspects the services, static pods and containers on this host that run the unreachable members.
+// Does nothing if all respond.
 std::vector<machine::DownEtcd> FindDownEtcds(Files& files, const diagnosis::Verdict& verdict);
 
 struct DownMember {
@@ -27,9 +27,9 @@ struct DownMember {
 std::vector<DownMember> ExplainDownMembers(const std::vector<machine::DownEtcd>& etcds,
                                            diagnosis::Verdict& verdict);
 
-// For a check inside the etcd-warden container, whose caller knows that this many members are
-// stopped and explains them itself. Drops the advice to check the network, unless more members are
-// unreachable. Pure.
+// Drops the advice to check the network, unless more than `count` members are unreachable. It is
+// used inside the etcd-warden container, whose caller knows that this many members are stopped and
+// explains them itself. Pure.
 void AccountForStoppedMembers(std::size_t count, diagnosis::Verdict& verdict);
 
 }  // namespace warden::doctor

@@ -1,4 +1,4 @@
-// Problems that only this host can show, and that a responding endpoint does not rule out.
+// Finds problems that are visible only on this host, even while the member's endpoint responds.
 #pragma once
 
 #include "exporter/base/files.h"

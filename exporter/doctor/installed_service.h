@@ -37,14 +37,14 @@ struct InstalledService {
 // Returns kNotFound if the service is not installed.
 Result<InstalledService> ReadInstalledService(Files& files);
 
-// The command line and user that the service gets at its next start, with $ARGS expanded.
+// Returns the command line and user that the service gets at its next start, with $ARGS expanded.
 Result<machine::ServiceUnit> ReadInstalledUnit(Files& files);
 
-// The first value of `--flag VALUE` or `--flag=VALUE`, or an empty string.
+// Returns the first value of `--flag VALUE` or `--flag=VALUE`, or an empty string.
 std::string FindFlagValue(const std::vector<std::string>& command, const std::string& flag);
 
-// The environment that the service gets at its next start, except for HOME. Returns kNotFound if
-// the service is not installed, or systemd is not running.
+// Returns the environment that the service gets at its next start, except for HOME. Returns
+// kNotFound if the service is not installed, or systemd is not running.
 Result<Variables> ReadServiceEnvironment(Files& files);
 
 // Checks that the service could use these TLS settings with fresh copies. This fails in the middle

@@ -5,10 +5,10 @@ namespace {
 
 // Prometheus scrapes once a minute by default.
 constexpr Seconds kWindowScrapeGapMax{70};
-// One for each server of an HA pair.
+// Each server of a Prometheus HA pair needs one scrape.
 constexpr int kWindowScrapes = 2;
 
-Result<MaintenanceReport> AskAboutWindow(const MonitoringCheck& check) {
+Result<MaintenanceReport> QueryMaintenanceReport(const MonitoringCheck& check) {
   WARDEN_ASSIGN_OR_RETURN(const DaemonReport report, check.ask_daemon());
   if (!report.maintenance)
     return Status(Code::kUnimplemented, "the daemon runs an older version", "restart it");
@@ -21,7 +21,7 @@ Status AwaitWindowScrapes(const MonitoringCheck& check, const Env& env) {
   env.progress.Step("wait until Prometheus has scraped the window");
   const SteadyTime end = env.clock.Steady() + kWindowScrapes * kWindowScrapeGapMax;
   while (!env.stop.stop_requested()) {
-    WARDEN_ASSIGN_OR_RETURN(const MaintenanceReport report, AskAboutWindow(check));
+    WARDEN_ASSIGN_OR_RETURN(const MaintenanceReport report, QueryMaintenanceReport(check));
     if (report.exported_until == check.until && report.scrapes >= kWindowScrapes) break;
     if (env.clock.Now() - report.idle_since > kWindowScrapeGapMax || env.clock.Steady() >= end)
       return {Code::kDeadlineExceeded, "Prometheus has not scraped it"};
@@ -33,7 +33,7 @@ Status AwaitWindowScrapes(const MonitoringCheck& check, const Env& env) {
 }  // namespace
 
 std::vector<MonitoringWarning> CheckMonitoring(const MonitoringCheck& check, const Env& env) {
-  Status announced = AskAboutWindow(check).status();
+  Status announced = QueryMaintenanceReport(check).status();
   if (announced.code() == Code::kNotFound) {
     env.progress.Step("monitoring was not checked, because no daemon was found on this host");
     return {};

@@ -21,10 +21,10 @@ struct MonitoringWarning {
 };
 
 struct MonitoringCheck {
-  std::function<Result<DaemonReport>()> ask_daemon;  // the one on this host
+  std::function<Result<DaemonReport>()> ask_daemon;  // queries the daemon on this host
   bool is_member_local = false;
   bool has_replicas = false;
-  std::optional<WallTime> until = {};  // the end of the open window; nullopt in a preview
+  std::optional<WallTime> until = {};  // the end of the open window; nullopt in a dry run
   Milliseconds pause{2'000};
 };
 

@@ -17,7 +17,7 @@
 namespace warden::doctor {
 namespace {
 
-// The key is definitely wrong. Any other error leaves that open.
+// The key is definitely wrong. Any other error is inconclusive.
 constexpr ErrorReason kKeyMismatch{"key_mismatch"};
 constexpr Seconds kAgeTimeout{60};
 
@@ -25,8 +25,8 @@ Status KeyMismatch(std::string cause, Remedy remedy) {
   return {Code::kFailedPrecondition, std::move(cause), std::move(remedy), kKeyMismatch};
 }
 
-// Returns the recipients that the key opens, of which there must be one. `what` is encrypted for
-// them.
+// Returns the recipients for which the key can decrypt, and fails if it matches none of them.
+// `what` describes the encrypted data in error messages.
 Result<std::vector<std::string>> MatchRecipients(const SavedKey& key,
                                                  const std::vector<std::string>& recipients,
                                                  const std::string& what, const Env& env) {
@@ -47,7 +47,7 @@ Result<std::vector<std::string>> MatchRecipients(const SavedKey& key,
                      fmt::format("add the private key of {} to the file", recipients.front()));
 }
 
-// Returns what the key matches, if that is everything that a recovery needs.
+// Returns what the key matches. Fails unless that covers everything that a recovery needs.
 Result<health::KeyRecord> MatchKeysInUse(const config::BackupConfig& backup, const SavedKey& key,
                                          const Env& env) {
   if (!key.location.ok()) return key.location.WithReason(kKeyMismatch);

@@ -12,8 +12,8 @@ namespace warden::doctor {
 
 struct SavedKey {
   offsite::RecoveryKit kit;
-  std::string destination = {};  // the configured one that it leads to
-  Status location = {};          // why it leads to none of them
+  std::string destination = {};  // the configured destination that the key file refers to
+  Status location = {};          // an error if it refers to none of them
 };
 
 // Compares the key with the keys in use, and with the latest copy at its destination. The caller
@@ -22,7 +22,8 @@ struct SavedKey {
 Finding TestSavedKey(const config::BackupConfig& backup, const SavedKey& key,
                      const DestinationCheckOptions& options, const Env& env);
 
-// For `init`, which has just tested the destination itself. Records only a match.
+// Records the key if it matches the keys in use. It does not read the destination, because its
+// caller, `init`, has just tested that.
 Status RecordNewKey(const config::BackupConfig& backup, const SavedKey& key, const Env& env);
 
 }  // namespace warden::doctor

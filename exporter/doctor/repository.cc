@@ -25,37 +25,38 @@ Findings CheckRepository(const config::ClusterConfig& cluster,
                    .blocks_installation = true};
   };
   const offsite::CopySource source = offsite::CopySourceOf(cluster);
-  offsite::Destination there(source, destination, files);
-  Status asked = there.Look(deadline);
-  if (asked.ok() && cluster_id) asked = there.CheckOwner(*cluster_id, deadline);
-  if (!asked.ok()) {
+  offsite::Destination remote_store(source, destination, files);
+  Status checked = remote_store.Look(deadline);
+  if (checked.ok() && cluster_id) checked = remote_store.CheckOwner(*cluster_id, deadline);
+  if (!checked.ok()) {
     return {finding(
-        Severity::kError, asked.cause(),
-        asked.AndRemedy("until then, backups are not copied to this destination").remedy())};
+        Severity::kError, checked.cause(),
+        checked.AndRemedy("until then, backups are not copied to this destination").remedy())};
   }
-  if (!there.can_read() && destination.remote.starts_with('/') &&
+  if (!remote_store.can_read() && destination.remote.starts_with('/') &&
       offsite::AbilitiesOf(destination).must_read) {
     return {finding(Severity::kError, "the files in " + destination.remote + " cannot be read",
                     AdviseOnDirectoryAccess(files, destination.remote, EffectiveUser()))};
   }
-  if (!there.can_read()) return {};
+  if (!remote_store.can_read()) return {};
   Findings checks;
-  if (const Status readable = there.records().CheckReadable(); !readable.ok())
+  if (const Status readable = remote_store.records().CheckReadable(); !readable.ok())
     checks.push_back(finding(Severity::kWarning, readable.cause(), readable.remedy()));
-  const std::vector<offsite::Description>& described = there.records().descriptions;
-  if (!described.empty() &&
-      std::ranges::count(described, backup::ManifestProof::kForged, &offsite::Description::proof) ==
-          std::ssize(described)) {
+  const std::vector<offsite::Description>& descriptions = remote_store.records().descriptions;
+  if (!descriptions.empty() &&
+      std::ranges::count(descriptions, backup::ManifestProof::kForged,
+                         &offsite::Description::proof) == std::ssize(descriptions)) {
     checks.push_back(finding(
         Severity::kWarning, "the copies there are signed with another key",
         "to restore them on this host, append that key to " + source.manifest_key_file.string()));
   }
   // Until the next upload, the index still describes the previous location.
-  const std::string before =
+  const std::string previous_remote =
       offsite::DestinationStore(files, source.directory, destination.name).State().remote;
-  if (!before.empty() && before != destination.remote) {
+  if (!previous_remote.empty() && previous_remote != destination.remote) {
     checks.push_back(finding(
-        Severity::kWarning, "the location has changed, and the older backups stay at " + before,
+        Severity::kWarning,
+        "the location has changed, and the older backups stay at " + previous_remote,
         Remedy("to take them along, add that location as the destination \"old\" and run ",
                {"backup copy", {"--from-destination", "old", "--destination", destination.name}})));
     return checks;

@@ -1,4 +1,4 @@
-// Asks a destination whose it is, and compares its listing with the records of this machine.
+// Checks which cluster owns a destination, and compares its listing with this host's records.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@
 
 namespace warden::doctor {
 
-// Returns nothing if all is well. Changes nothing. `cluster_id` is that of the living cluster.
+// Returns nothing if all is well. Changes nothing. `cluster_id` is the live cluster's ID.
 Findings CheckRepository(const config::ClusterConfig& cluster,
                          const config::DestinationConfig& destination,
                          std::optional<std::uint64_t> cluster_id, Files& files,

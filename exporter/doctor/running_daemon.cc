@@ -81,7 +81,7 @@ Status RemoveStaleSockets(const Files::Path& prefix) {
   return {};
 }
 
-// Any user can start a daemon. Believe only those who already control what the command reads.
+// Any user can start a daemon, so only users who already control the command's input are trusted.
 bool IsTrustedUser(unsigned user, const Files::Path& config_file,
                    const config::ClusterConfig& cluster) {
   if (user == 0 || user == EffectiveUser()) return true;
@@ -90,9 +90,9 @@ bool IsTrustedUser(unsigned user, const Files::Path& config_file,
   return cluster.backup && user == OwnerOnTheWay(cluster.backup->directory).user;
 }
 
-Result<DaemonReport> AskSocket(const Files::Path& socket, const Files::Path& config_file,
-                               const config::ClusterConfig& cluster, DaemonTopic topic,
-                               const Deadline& deadline) {
+Result<DaemonReport> QuerySocket(const Files::Path& socket, const Files::Path& config_file,
+                                 const config::ClusterConfig& cluster, DaemonTopic topic,
+                                 const Deadline& deadline) {
   const LocalClient client;
   WARDEN_ASSIGN_OR_RETURN(const unsigned user, client.Connect(socket));
   if (!IsTrustedUser(user, config_file, cluster)) {
@@ -145,25 +145,25 @@ Result<DaemonReport> AskDaemon(const Files::Path& config_file, const config::Clu
     std::ranges::move(SocketPrefixes(target, cluster), std::back_inserter(prefixes));
   for (const Files::Path& prefix : prefixes) {
     const auto report = std::make_shared<DaemonReport>();
-    const auto ask = [=]() -> Status {
+    const auto query = [=]() -> Status {
       WARDEN_ASSIGN_OR_RETURN(const std::vector<Files::Path> sockets, ListSockets(prefix));
       Status last(Code::kNotFound, "no socket is in use");
       // A stale socket, or that of an untrusted user, must not hide the real daemon.
       for (const Files::Path& socket : sockets) {
-        Result<DaemonReport> answer = AskSocket(socket, config_file, cluster, topic, deadline);
-        if (answer.ok()) {
-          *report = *std::move(answer);
+        Result<DaemonReport> response = QuerySocket(socket, config_file, cluster, topic, deadline);
+        if (response.ok()) {
+          *report = *std::move(response);
           return {};
         }
-        if (answer.error().code() != Code::kNotFound) last = answer.error();
+        if (response.error().code() != Code::kNotFound) last = response.error();
       }
       return last;
     };
     // The state directory can be on a disk that hangs.
-    const Status asked = offsite::AccessShare(prefix.parent_path(), ask, deadline);
-    if (asked.ok()) return std::move(*report);
-    if (asked.code() != Code::kNotFound)
-      failure = asked.WithContext("the daemon cannot be queried");
+    const Status queried = offsite::AccessShare(prefix.parent_path(), query, deadline);
+    if (queried.ok()) return std::move(*report);
+    if (queried.code() != Code::kNotFound)
+      failure = queried.WithContext("the daemon cannot be queried");
   }
   if (failure.Is(kAccessDenied)) return failure.WithRemedy("run the command with sudo");
   return failure;
@@ -177,7 +177,7 @@ Result<std::unique_ptr<LocalServer>> ServeReports(const Files::Path& config_file
   };
   Status failure(Code::kFailedPrecondition, "no directory is available for the socket");
   for (const Files::Path& prefix : SocketPrefixes(config_file, cluster)) {
-    // The catalogue would report the socket as a foreign file.
+    // In a backup directory, the socket would be reported as a foreign file.
     if (cluster.backup && cluster.backup->directory / prefix.filename() == prefix) continue;
     RemoveStaleSockets(prefix).IgnoreError("clients skip stale sockets");
     // With a fixed name, another user could take it first.

@@ -1,5 +1,6 @@
-// The daemon's local socket, on which `status` and `doctor` ask for what a single check cannot
-// show. A connection carries one request and one report, both JSON. No request changes anything.
+// The daemon's local socket, from which `status` and `doctor` fetch the daemon's settings and its
+// history of the cluster. A connection carries one request and one report, both JSON. No request
+// changes anything.
 #pragma once
 
 #include <functional>
@@ -17,7 +18,8 @@ inline constexpr const char* kStateDirectory = "/var/lib/etcd-warden";
 
 bool IsInstalledConfig(const Files::Path& file);
 
-// Ignores comments, and secrets so that they cannot be guessed from it.
+// Returns a hash of the configuration. It excludes comments, and also secrets, which could
+// otherwise be guessed from it.
 std::string ConfigDigest(const config::ValidConfig& config);
 
 // Tells `maintenance start` whether Prometheus knows that the daemon's host may go down.
@@ -47,13 +49,15 @@ struct DaemonReport {
 
 enum class DaemonTopic { kItself, kCluster };
 
-// Asks the daemon that runs with `config_file` or, if that is empty, the daemon without a file that
-// has the same first endpoint. Returns kNotFound if there is none, and kPermissionDenied if we may
-// not ask it or do not trust its user. The caller must compare the cluster id in the readings.
+// Queries the daemon that runs with `config_file` or, if that is empty, the daemon without a file
+// that has the same first endpoint. Returns kNotFound if there is none, and kPermissionDenied if
+// the caller may not query it or does not trust its user. The caller must compare the cluster ID in
+// the readings.
 Result<DaemonReport> AskDaemon(const Files::Path& config_file, const config::ClusterConfig& cluster,
                                DaemonTopic topic, const Deadline& deadline);
 
-// Gets nullopt for kItself, or the cluster's name, which is empty without a configuration.
+// Builds a report. `cluster` is nullopt for kItself. Otherwise it is the cluster's name, which is
+// empty without a configuration.
 using Reporter = std::function<Result<DaemonReport>(const std::optional<std::string>& cluster)>;
 
 // The daemon's side of AskDaemon. Also removes the sockets that killed daemons left behind.

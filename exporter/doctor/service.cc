@@ -97,8 +97,8 @@ bool HasSwitchedTls(const DaemonSetup& daemon) {
   return web.ok() && web->tls.has_value() != *daemon.report->serves_tls;
 }
 
-Findings JudgeServiceFiles(const Result<ServiceState>& service,
-                           const std::vector<ServicePath>& paths, const Env& env) {
+Findings CheckFilesOfService(const Result<ServiceState>& service,
+                             const std::vector<ServicePath>& paths, const Env& env) {
   if (service.status().code() == Code::kNotFound) return {};
   if (!service.ok()) {
     return {{.severity = Severity::kNotChecked,
@@ -174,15 +174,15 @@ bool IsReplacedByCron(Files& files, const Files::Path& config_file, const config
 
 Findings ExamineServiceFiles(const Files::Path& config_file, const config::ValidConfig& config,
                              const Env& env) {
-  return JudgeServiceFiles(ReadServiceState(env.files, config_file),
-                           ListServicePaths(config_file, config), env);
+  return CheckFilesOfService(ReadServiceState(env.files, config_file),
+                             ListServicePaths(config_file, config), env);
 }
 
 Findings ExamineService(const Files::Path& config_file, const config::ValidConfig& config,
                         const DaemonSetup& daemon, const Env& env) {
   const Result<ServiceState> service = ReadServiceState(env.files, config_file);
   const std::vector<ServicePath> paths = ListServicePaths(config_file, config);
-  Findings checks = JudgeServiceFiles(service, paths, env);
+  Findings checks = CheckFilesOfService(service, paths, env);
   // `init` restarts the service itself, and a restart with unusable files would stop it.
   if (!daemon.should_run || WorstOf(checks) == Severity::kError) return checks;
 

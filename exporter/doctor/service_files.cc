@@ -22,7 +22,8 @@ using PathUse = ServicePath::Use;
 
 constexpr Seconds kServicePathTimeout{5};
 
-// Goes by the names of the keys, so that a new `*_file` key is checked without a change here.
+// Settings are recognized by their key, so that a new `*_file` key is checked without a change
+// here.
 void CollectFileSettings(const config::TreeNode& node, const Files::Path& directory,
                          std::vector<ServicePath>& paths) {
   for (const config::TreeNode& child : node.children) {

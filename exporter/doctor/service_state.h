@@ -1,4 +1,4 @@
-// How systemd will start etcd-warden.service next time, and what its sandbox allows.
+// Describes how systemd will start etcd-warden.service next time, and what its sandbox allows.
 #pragma once
 
 #include <map>
@@ -26,8 +26,8 @@ struct ServiceState {
   // Fails for units whose view of the files cannot be predicted, such as those with BindPaths=.
   Status CheckIsPredictable() const;
 
-  // These take a path without symbolic links.
-  // Returns the setting that hides the path, such as "ProtectHome", or an empty string.
+  // The next three methods take a path without symbolic links. Returns the setting that hides the
+  // path, such as "ProtectHome", or an empty string.
   std::string FindHidingSetting(const Files::Path& path) const;
   bool AllowsWriting(const Files::Path& path) const;
   // Whether systemd creates the directory for the service, as with StateDirectory=.

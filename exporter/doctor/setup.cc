@@ -48,9 +48,9 @@ ConfigReport CheckConfigFile(const std::string& file, const Clock& clock) {
   const std::vector<config::ClusterConfig>& clusters = (*config)->clusters;
   report.clusters = clusters.size();
   const Deadline deadline{.at = clock.Steady() + kRcloneTimeout, .stop = {}};
-  const std::vector<std::string> obstacles = offsite::FindObstacles(clusters, deadline);
-  report.is_usable = obstacles.empty();
-  std::ranges::for_each(obstacles, add);
+  const std::vector<std::string> blockers = offsite::FindObstacles(clusters, deadline);
+  report.is_usable = blockers.empty();
+  std::ranges::for_each(blockers, add);
   for (const std::string& need : offsite::FindNeeds(clusters, deadline)) add("note: " + need);
   for (const Finding& warning : config::FindWarnings(**config)) {
     std::string text = "warning: ";
@@ -80,13 +80,14 @@ ConfigReport CheckConfigFile(const std::string& file, const Clock& clock) {
 
 Result<DaemonSetup> LoadDaemonSetup(const std::string& listen_address,
                                     const std::string& web_config_file) {
-  // The snippets need some address, but CheckAccess does not judge a guess.
+  // The snippets need an address, so they get the default. CheckAccess gets only a known address.
   const std::string shown = listen_address.empty() ? kDefaultListenAddress : listen_address;
   WARDEN_ASSIGN_OR_RETURN(const http::ListenAddress address,
                           http::ParseListenAddress(shown).WithContext("--web.listen-address"));
-  const bool everywhere = address.host.empty() || address.host == "0.0.0.0" || address.host == "::";
+  const bool is_wildcard =
+      address.host.empty() || address.host == "0.0.0.0" || address.host == "::";
   DaemonSetup daemon{
-      .served = {.address = config::Format({.host = everywhere ? ScrapeHostName() : address.host,
+      .served = {.address = config::Format({.host = is_wildcard ? ScrapeHostName() : address.host,
                                             .port = static_cast<std::uint16_t>(address.port)})},
       .access = {.listen_address = listen_address, .is_on_network = http::IsOnNetwork(address)}};
   if (web_config_file.empty()) return daemon;
@@ -102,7 +103,7 @@ Result<DaemonSetup> LoadDaemonSetup(const std::string& listen_address,
 Result<DaemonSetup> FindDaemonSetup(Files& files, const Files::Path& config_file,
                                     Result<DaemonReport> report, std::string listen_address,
                                     std::string web_config_file) {
-  const bool is_file_typed = !web_config_file.empty();
+  const bool is_file_explicit = !web_config_file.empty();
   Result<DaemonReport> flags = report;
   if (!flags.ok() && IsInstalledConfig(config_file)) flags = ReadServiceFlags(files);
   if (const auto known = std::move(flags).IgnoreError("CheckAccess reports an unknown address")) {
@@ -111,7 +112,7 @@ Result<DaemonSetup> FindDaemonSetup(Files& files, const Files::Path& config_file
   }
   WARDEN_ASSIGN_OR_RETURN(DaemonSetup daemon, LoadDaemonSetup(listen_address, web_config_file));
   // The daemon's own file may exist only in its container, which is no usage error.
-  if (is_file_typed) WARDEN_RETURN_IF_ERROR(daemon.access.web_config);
+  if (is_file_explicit) WARDEN_RETURN_IF_ERROR(daemon.access.web_config);
   daemon.report = std::move(report);
   daemon.should_run = true;
   return daemon;

@@ -1,4 +1,4 @@
-// Checks how etcd-warden is set up on this machine: its configuration and its daemon.
+// Checks how etcd-warden is set up on this host: its configuration and its daemon.
 #pragma once
 
 #include <cstddef>
@@ -14,8 +14,8 @@
 namespace warden::doctor {
 
 struct ConfigReport {
-  bool is_usable = false;  // the file is valid, and this machine has the programs that it needs
-  std::vector<std::string> messages;  // errors, warnings and notes; each begins with its place
+  bool is_usable = false;  // the file is valid, and this host has the binaries that it needs
+  std::vector<std::string> messages;  // errors, warnings and notes; each begins with its location
   std::size_t clusters = 0;
   std::size_t warnings = 0;
 };
@@ -25,7 +25,7 @@ ConfigReport CheckConfigFile(const std::string& file, const Clock& clock);
 
 inline constexpr const char* kDefaultListenAddress = ":12379";
 
-// The address and the access rules of the daemon.
+// The daemon's listen address and access rules.
 struct DaemonSetup {
   Served served;
   Access access;
@@ -33,7 +33,7 @@ struct DaemonSetup {
   bool should_run = false;  // false right after `init`
 };
 
-// Takes the values with which the daemon is started. Both may be empty.
+// Derives the setup from the values of the daemon's flags. Either may be empty.
 Result<DaemonSetup> LoadDaemonSetup(const std::string& listen_address,
                                     const std::string& web_config_file);
 

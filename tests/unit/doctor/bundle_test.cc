@@ -16,9 +16,9 @@ const std::vector<std::string> kSlowRequestLines = {
 
 TEST(BundleLogs, EveryFormatKeepsItsTimeLevelAndDuration) {
   for (const std::string& line : kSlowRequestLines) {
-    Json kept = FilterLogLine(line);
-    EXPECT_EQ(kept.erase("time"), 1U) << line;
-    EXPECT_EQ(DumpJson(kept), R"({"level":"warn","phrases":["took too long"],"took":"1.5s"})");
+    Json filtered = FilterLogLine(line);
+    EXPECT_EQ(filtered.erase("time"), 1U) << line;
+    EXPECT_EQ(DumpJson(filtered), R"({"level":"warn","phrases":["took too long"],"took":"1.5s"})");
   }
 }
 
@@ -34,7 +34,7 @@ TEST(BundleLogs, ThePrefixesOfJournalctlAndComposeChangeNothing) {
   }
 }
 
-TEST(BundleLogs, NoPositionInALineLetsTextThrough) {
+TEST(BundleLogs, UnknownTextNeverLeaksFromAnyPosition) {
   for (const std::string& line : kSlowRequestLines) {
     for (std::size_t offset = 0; offset <= line.size(); ++offset) {
       const std::string cut = line.substr(0, offset) + "CANARY";
@@ -66,9 +66,9 @@ TEST(BundleFindings, TextIsKeptOnlyForCausesWithFigures) {
                   .problems = {"CANARY"}};
   for (const Cause cause : {Cause::kNone, Cause::kQuotaNear, Cause::kDataLost}) {
     finding.cause = cause;
-    const Json kept = FilterFinding(finding);
-    EXPECT_EQ(DumpJson(kept).find("CANARY"), std::string::npos);
-    EXPECT_EQ(kept["phrases"].size(), 1U);
+    const Json filtered = FilterFinding(finding);
+    EXPECT_EQ(DumpJson(filtered).find("CANARY"), std::string::npos);
+    EXPECT_EQ(filtered["phrases"].size(), 1U);
   }
   EXPECT_EQ(FilterFinding({.cause = Cause::kDiskSlow, .found = "2 s"})["found"], "2 s");
 }
@@ -78,11 +78,11 @@ TEST(BundleConfig, OnlyListedSettingsKeepTheirValues) {
   const auto root = config::ReadYaml(
       "{every: 1h, named_prefixes: [4711], future: x, urls: ['https://u:p@host']}", problems);
   ASSERT_NE(root, nullptr);
-  const Json kept = FilterConfig(*root);
-  EXPECT_EQ(kept["every"], "1h");
-  EXPECT_EQ(kept["named_prefixes"][0], "<omitted>");
-  EXPECT_EQ(kept["future"], "<omitted>");
-  EXPECT_EQ(DumpJson(kept).find("u:p"), std::string::npos);
+  const Json filtered = FilterConfig(*root);
+  EXPECT_EQ(filtered["every"], "1h");
+  EXPECT_EQ(filtered["named_prefixes"][0], "<omitted>");
+  EXPECT_EQ(filtered["future"], "<omitted>");
+  EXPECT_EQ(DumpJson(filtered).find("u:p"), std::string::npos);
 }
 
 }  // namespace

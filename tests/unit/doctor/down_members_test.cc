@@ -29,7 +29,7 @@ machine::DownEtcd CrashedService() {
           .log = {.lines = {"panic: invalid database"}}};
 }
 
-TEST(DownMembers, GetTheAdviceOfTheTableInsteadOfNetworkAdvice) {
+TEST(DownMembers, GetStartupFailureAdviceInsteadOfNetworkAdvice) {
   diagnosis::Verdict verdict = OneUnreachable();
   ASSERT_EQ(ExplainDownMembers({CrashedService()}, verdict).size(), 1U);
   EXPECT_EQ(verdict.findings.at(0).advice, FailureOf(machine::EndCause::kDatabaseCorrupt).advice);

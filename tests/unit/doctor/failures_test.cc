@@ -18,7 +18,7 @@ namespace warden::doctor {
 namespace {
 
 // Texts contain durations, so they are not compared.
-std::multiset<std::string> Outline(const Findings& checks, Severity least) {
+std::multiset<std::string> SummarizeChecks(const Findings& checks, Severity least) {
   std::multiset<std::string> lines;
   for (const Finding& check : checks) {
     if (check.severity < least) continue;
@@ -29,9 +29,9 @@ std::multiset<std::string> Outline(const Findings& checks, Severity least) {
 }
 
 void ExpectSameOrExplained(const Findings& before, const Findings& after) {
-  const auto expected = Outline(before, Severity::kOk);
-  const auto found = Outline(after, Severity::kOk);
-  if (std::ranges::includes(expected, Outline(after, Severity::kNotChecked))) {
+  const auto expected = SummarizeChecks(before, Severity::kOk);
+  const auto found = SummarizeChecks(after, Severity::kOk);
+  if (std::ranges::includes(expected, SummarizeChecks(after, Severity::kNotChecked))) {
     EXPECT_EQ(found, expected) << "the verdict changed, but no finding says why";
   }
   for (const Finding& problem : before) {
@@ -42,13 +42,13 @@ void ExpectSameOrExplained(const Findings& before, const Findings& after) {
   }
 }
 
-enum class DoctorWorld { kHealthy, kOldBackup, kFailedJob, kFullDisk, kAlarm };
+enum class DoctorScenario { kHealthy, kOldBackup, kFailedJob, kFullDisk, kAlarm };
 
-class DoctorFailures : public ::testing::TestWithParam<DoctorWorld> {
+class DoctorFailures : public ::testing::TestWithParam<DoctorScenario> {
  protected:
   void SetUp() override {
     auto status = testing::MakeStatusResponse(1, 1, "3.6.1");
-    if (GetParam() == DoctorWorld::kAlarm) status.add_errors("memberID:1 alarm:NOSPACE ");
+    if (GetParam() == DoctorScenario::kAlarm) status.add_errors("memberID:1 alarm:NOSPACE ");
     etcd_.SetStatus(status);
     auto list = testing::MakeMemberListResponse({1});
     list.mutable_members(0)->set_clienturls(0, etcd_.endpoint().url);
@@ -67,9 +67,9 @@ class DoctorFailures : public ::testing::TestWithParam<DoctorWorld> {
     manifest.created = SystemClock().Now() - Seconds(600);
     ASSERT_TRUE(WriteAtomically(disk_, directory / backup::SnapshotName(manifest.id), file).ok());
     ASSERT_TRUE(backup::WriteManifest(disk_, directory, manifest).ok());
-    if (GetParam() == DoctorWorld::kOldBackup) cluster_.backup->objective = Seconds(60);
-    if (GetParam() == DoctorWorld::kFullDisk) disk_.SetFreeBytes(1 << 20);
-    if (GetParam() != DoctorWorld::kFailedJob) return;
+    if (GetParam() == DoctorScenario::kOldBackup) cluster_.backup->objective = Seconds(60);
+    if (GetParam() == DoctorScenario::kFullDisk) disk_.SetFreeBytes(1 << 20);
+    if (GetParam() != DoctorScenario::kFailedJob) return;
     const backup::Job job{.id = backup::IdOfBackup(2),
                           .cluster = "prod",
                           .state = backup::JobState::kFailed,
@@ -84,8 +84,8 @@ class DoctorFailures : public ::testing::TestWithParam<DoctorWorld> {
   }
   Findings ExamineWithoutFailure() {
     Findings checks = Examine(disk_);
-    EXPECT_EQ(WorstOf(checks) < Severity::kWarning, GetParam() == DoctorWorld::kHealthy)
-        << ::testing::PrintToString(Outline(checks, Severity::kOk));
+    EXPECT_EQ(WorstOf(checks) < Severity::kWarning, GetParam() == DoctorScenario::kHealthy)
+        << ::testing::PrintToString(SummarizeChecks(checks, Severity::kOk));
     return checks;
   }
 
@@ -115,12 +115,12 @@ TEST_P(DoctorFailures, OfRpcsNeverImproveTheVerdict) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Worlds, DoctorFailures,
-                         ::testing::Values(DoctorWorld::kHealthy, DoctorWorld::kOldBackup,
-                                           DoctorWorld::kFailedJob, DoctorWorld::kFullDisk,
-                                           DoctorWorld::kAlarm));
+INSTANTIATE_TEST_SUITE_P(Scenarios, DoctorFailures,
+                         ::testing::Values(DoctorScenario::kHealthy, DoctorScenario::kOldBackup,
+                                           DoctorScenario::kFailedJob, DoctorScenario::kFullDisk,
+                                           DoctorScenario::kAlarm));
 
-TEST(StoppedService, IsJudgedByItsFlagsOrNotAtAll) {
+TEST(StoppedService, IsCheckedByItsFlagsOrReportedAsUnchecked) {
   testing::MemoryFiles disk;
   ASSERT_TRUE(disk.MakeDirectories("/etc/default").ok());
   ASSERT_TRUE(disk.MakeDirectories("/etc/systemd/system").ok());

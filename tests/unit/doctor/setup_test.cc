@@ -10,7 +10,7 @@
 namespace warden::doctor {
 namespace {
 
-TEST(CheckConfigFile, AcceptsAValidFileAndNamesThePlaceOfAnError) {
+TEST(CheckConfigFile, AcceptsAValidFileAndReportsTheLineOfAnError) {
   const testing::TempDir directory;
   const std::string valid = "clusters:\n  - name: prod\n    endpoints: [http://127.0.0.1:1]\n";
   const ConfigReport good = CheckConfigFile(directory.Write("good.yaml", valid), SystemClock());
@@ -22,7 +22,7 @@ TEST(CheckConfigFile, AcceptsAValidFileAndNamesThePlaceOfAnError) {
   EXPECT_TRUE(bad.messages.at(0).starts_with(file + ":4")) << bad.messages.at(0);
 }
 
-TEST(LoadDaemonSetup, TellsWhetherOtherMachinesReachTheDaemon) {
+TEST(LoadDaemonSetup, ReportsWhetherOtherHostsCanReachTheDaemon) {
   const Result<DaemonSetup> local = LoadDaemonSetup("127.0.0.1:9", "");
   ASSERT_TRUE(local.ok());
   EXPECT_EQ(local->served.address, "127.0.0.1:9");
@@ -34,7 +34,7 @@ TEST(LoadDaemonSetup, TellsWhetherOtherMachinesReachTheDaemon) {
   EXPECT_FALSE(LoadDaemonSetup("no port", "").ok());
 }
 
-TEST(FindDaemonSetup, FailsForAMissingWebConfigOnlyIfItWasTyped) {
+TEST(FindDaemonSetup, FailsForAMissingWebConfigOnlyIfAFlagSpecifiesIt) {
   const testing::TempDir directory;
   const std::string missing = directory / "web.yaml";
   const DaemonReport report{.listen_address = ":9", .web_config_file = missing};
