@@ -54,7 +54,7 @@ void RenderDeletionTexts(metrics::Page& page, const BackupFacts& facts,
 void RenderBackupProblems(metrics::Page& page, const BackupFacts& facts,
                           const std::vector<diagnosis::Incident>& incidents,
                           collector::ProblemTextCache& texts) {
-  const backup::Subject& catalogue = facts.catalogue;
+  const backup::Subject& catalog = facts.catalogue;
   Cluster assessed;
   AddBackups(assessed, facts);
   MergeUploadFailures(assessed.findings);
@@ -62,22 +62,22 @@ void RenderBackupProblems(metrics::Page& page, const BackupFacts& facts,
   const auto is_found = [&](std::string_view alert) {
     return std::ranges::count(assessed.findings, alert, &Finding::alert) > 0;
   };
-  diagnosis::AlertNames causes = diagnosis::ListRecentAlerts(incidents, catalogue.now);
+  diagnosis::AlertNames causes = diagnosis::ListRecentAlerts(incidents, catalog.now);
   for (const std::string_view alert : {"EtcdBackupMissing", "EtcdBackupUnknown"}) {
     if (is_found(alert)) causes.insert(alert);
   }
   // A disk that is merely low explains no failure.
-  if (catalogue.space &&
-      disk::Assess(backup::BudgetOf(catalogue), *catalogue.space) == disk::Level::kFull) {
+  if (catalog.space &&
+      disk::Assess(backup::BudgetOf(catalog), *catalog.space) == disk::Level::kFull) {
     causes.insert("EtcdBackupStoreLow");
   }
   diagnosis::AlertNames suppressed = diagnosis::ListConsequences(causes);
-  // The rule takes an attempt without a backup for a failure, even if that backup has vanished.
+  // The rule counts an attempt without a backup as failed, even if the backup was lost afterwards.
   const bool has_succeeded =
-      std::ranges::count(catalogue.jobs, backup::JobState::kSucceeded, &backup::Job::state) > 0;
+      std::ranges::count(catalog.jobs, backup::JobState::kSucceeded, &backup::Job::state) > 0;
   if (has_succeeded && is_found("EtcdBackupMissing") && !is_found("EtcdBackupFailing"))
     suppressed.insert("EtcdBackupFailing");
-  collector::RenderSuppressed(page, catalogue.cluster, suppressed);
+  collector::RenderSuppressed(page, catalog.cluster, suppressed);
 
   for (const Finding& finding : assessed.findings) {
     const bool is_reported = std::ranges::count(kReportedBackupAlerts, finding.alert) > 0;
@@ -87,9 +87,9 @@ void RenderBackupProblems(metrics::Page& page, const BackupFacts& facts,
                                      .destination = finding.destination,
                                      .needs_history = finding.alert == "EtcdArchiveDamaged"};
     if (is_reported && !suppressed.contains(finding.alert))
-      collector::RenderProblem(page, catalogue.cluster, problem);
-    collector::RenderProblemText(page, catalogue.cluster, problem, {.finding = finding.found + "."},
-                                 &texts, catalogue.now);
+      collector::RenderProblem(page, catalog.cluster, problem);
+    collector::RenderProblemText(page, catalog.cluster, problem, {.finding = finding.found + "."},
+                                 &texts, catalog.now);
   }
   RenderDeletionTexts(page, facts, texts);
 }

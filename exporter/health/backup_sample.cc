@@ -38,7 +38,7 @@ void AddSample(mvcc::HistorySummary& summary, mvcc::Revision position,
 
 Result<Writes> ReadWritesAfter(std::int64_t revision, const mvcc::KeySpace& backup,
                                const std::stop_token& stop) {
-  // Keys that were written again are often written once more, so new keys have their own sample.
+  // An updated key is likely to be overwritten again, so new keys are sampled separately.
   std::deque<etcd::KeyEntry> created;
   std::deque<etcd::KeyEntry> changed;
   const auto sample = [&](const mvcc::Entry& entry) {
@@ -89,7 +89,7 @@ mvcc::Answer HasWrites(const Writes& writes, etcd::Reads& reads, const config::E
   for (const etcd::KeyEntry& written : writes) {
     auto read = reads.ReadKey(endpoint, written.key, {written.mod_revision}, deadline);
     if (!read.value) {
-      // After a compaction, only a key that has not changed since can tell.
+      // After a compaction, only a key that has not changed since can be compared.
       read = reads.ReadKey(endpoint, written.key, {}, deadline);
       if (!read.value) return mvcc::Answer::kUnknown;
       if (!*read.value || (*read.value)->mod_revision > written.mod_revision) continue;
@@ -109,10 +109,10 @@ Result<mvcc::Answer> HasWritesOfSnapshot(const Files::Path& path, std::int64_t r
   // The first writes of a rebuilt cluster can be the same as those of the old one.
   WARDEN_ASSIGN_OR_RETURN(const Writes writes, ReadWritesAfter(revision / 2, *file.keys, env.stop));
   for (const auto& [id, member] : etcd::StatusByMember(view)) {
-    // On a member that was rolled back, the missing writes would pass for deleted keys.
+    // On a member that was rolled back, the missing writes would be mistaken for deleted keys.
     if (member->status.value->revision < revision) continue;
-    const mvcc::Answer answer = HasWrites(writes, reads, member->endpoint, env.After(timeout));
-    if (answer != mvcc::Answer::kUnknown) return answer;
+    const mvcc::Answer result = HasWrites(writes, reads, member->endpoint, env.After(timeout));
+    if (result != mvcc::Answer::kUnknown) return result;
   }
   return mvcc::Answer::kUnknown;
 }

@@ -31,7 +31,7 @@ mvcc::Answer HasWrites(const Writes& writes, etcd::Reads& reads, const config::E
                        const Deadline& deadline);
 
 // Whether the cluster has the last writes of this snapshot, which was taken at `revision`. The
-// first member that can tell decides. Each member gets `timeout`.
+// first conclusive member decides. Each member gets `timeout`.
 Result<mvcc::Answer> HasWritesOfSnapshot(const Files::Path& path, std::int64_t revision,
                                          const etcd::ClusterView& view, etcd::Reads& reads,
                                          Milliseconds timeout, const Env& env);

@@ -20,7 +20,7 @@ constexpr std::size_t kCheckupThreads = 8;
 constexpr Seconds kLossRecordPatience{2};
 constexpr Seconds kGapCheckTime{2};
 constexpr int kGapChecksMax = 8;
-// The daemon waits for a hanging member as long as the command does, and answers only then.
+// The daemon waits for a hanging member for as long as the command does before it responds.
 constexpr Seconds kDaemonPatience{2};
 
 Finding DescribeUnchecked(const char* subject, const char* prefix, const Status& error) {
@@ -45,7 +45,7 @@ Json ShareReadings(const Sources& sources, const etcd::ClusterView& view) {
     if (each.status.ok()) continue;
     shared.unanswered[each.endpoint.url] = {each.status.error->message, each.has_answered};
   }
-  // The command needs the events only to date the findings that it makes itself.
+  // The command needs the events only for the start times of its own findings.
   shared.trends.timeline.events.clear();
   for (const Finding& finding : facts.subject.verdict.findings) {
     if (finding.since) shared.trends.timeline.events.push_back({finding, *finding.since});
@@ -59,7 +59,7 @@ Checkup::Checkup(const config::ClusterConfig& config, const DaemonQuery& ask_dae
       files_(files),
       clock_(clock),
       deadline_(deadline),
-      // A slow disk can delay the page. A frozen member must not use up the whole time.
+      // A slow disk can delay /metrics, but a frozen member must not use up the whole deadline.
       page_timeout_(
           std::clamp<Nanoseconds>((deadline_.at - clock.Steady()) / 3, Seconds(2), Seconds(5))),
       pool_(kCheckupThreads),
@@ -72,7 +72,7 @@ void Checkup::ReadRepeatedly(const config::Endpoint& endpoint) {
   for (int count = 1; clock_.Steady() + kCheckupPageTimeMin < deadline_.at; ++count) {
     const SteadyTime end = std::min(deadline_.at, clock_.Steady() + page_timeout_);
     const bool is_read = monitor_->Read(endpoint, {end, deadline_.stop}).reading.metrics.ok();
-    // While the observation lasts, a member hangs, and newer readings are better evidence.
+    // An unfinished fan-out means that a member hangs, and newer readings are then better evidence.
     const bool continues = monitor_->NeedsAnotherReading(endpoint)
                                ? count < kCheckupReadingsMax || !is_observed_
                                : !is_observed_;
@@ -93,7 +93,7 @@ diagnosis::Trends Checkup::AwaitOwnReadings(const etcd::ClusterView& view) {
   is_observed_ = true;
   for (const etcd::EndpointView& endpoint : view.endpoints) Begin({endpoint.endpoint});
   readers_.clear();
-  // A preliminary verdict decides which peer certificates are looked at.
+  // A preliminary verdict decides which peer certificates are checked.
   monitor_->Diagnose({.view = view});
   monitor_->AwaitReadings(std::min(deadline_.at, clock_.Steady() + kCheckupPause));
   return monitor_->history();
@@ -168,7 +168,7 @@ Result<std::vector<std::uint64_t>> Checkup::ReadMismatched(const etcd::ClusterVi
   return *ids;
 }
 
-// The disk of the backups can hang, and must not keep the members from being shown.
+// The backup disk can hang, which must not prevent the members from being shown.
 Result<std::optional<diagnosis::DataLoss>> Checkup::ReadLoss(
     const diagnosis::Evidence& evidence) const {
   const auto loss = std::make_shared<std::optional<diagnosis::DataLoss>>();

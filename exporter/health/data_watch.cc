@@ -19,14 +19,14 @@ namespace {
 using diagnosis::DataLoss;
 using diagnosis::DataMark;
 
-constexpr Seconds kLossPoll{5};
-constexpr Seconds kRecordPoll{30};
-constexpr Seconds kAnswerTime{5};
+constexpr Seconds kLossPollInterval{5};
+constexpr Seconds kRecordPollInterval{30};
+constexpr Seconds kMarkQueryTimeout{5};
 // A member's writes wait while it computes a hash.
 constexpr std::chrono::minutes kComparisonInterval{30};
-constexpr std::chrono::hours kRememberedWithoutBackups{1};
+constexpr std::chrono::hours kLossTtlWithoutBackups{1};
 
-// 0: unknown.
+// Returns the cluster ID of the newest good backup, or 0 if it is unknown.
 std::uint64_t FindClusterOfNewestBackup(Files& files, const Files::Path& directory) {
   const auto summary = backup::SummaryCache::Of(files, directory)
                            ->Read(backup::Freshness::kRecent)
@@ -44,10 +44,11 @@ bool HasSameStart(const backup::LossRecord& one, const backup::LossRecord& other
 
 // Returns a local backup with writes that the cluster was found to lack, since only those can show
 // that the data is back. If such a backup is off-site, the newest local one is used instead,
-// provided that it has the same last writes. nullptr: there is none.
-Result<const backup::Brief*> FindWitness(Files& files, const Files::Path& directory,
-                                         const backup::Summary& summary, const DataLoss& loss,
-                                         const Files::Path& manifest_key_file) {
+// provided that it has the same last writes. Returns nullptr if there is none.
+Result<const backup::Brief*> FindReferenceBackup(Files& files, const Files::Path& directory,
+                                                 const backup::Summary& summary,
+                                                 const DataLoss& loss,
+                                                 const Files::Path& manifest_key_file) {
   std::string offsite;
   for (const backup::Brief& each : backup::ListOwnBackups(files, directory, summary)) {
     const bool has_lost_writes = each.verified() && each.cluster_id == loss.before.cluster_id &&
@@ -100,39 +101,39 @@ void DataWatch::Start(const std::stop_token& stop) {
         backup::FindLastMark(files_, directory_, stored.record, clock_.Now());
     const MutexLock lock(mutex_);
     if (!state_.is_unsaved) state_.record = stored.record;
-    if (!state_.mark && last.unread.code() == Code::kDataLoss && stored.unread_record.ok()) {
-      // The worker will replace the damaged revision marks, and nothing else has what they said.
+    if (!state_.mark && last.unread.code() == Code::kDataLoss && stored.record_status.ok()) {
+      // The worker will overwrite the damaged revision marks, so record that a loss may be missed.
       state_.record.doubt = last.unread.cause();
       StoreRecord(state_);
     }
     if (!state_.mark) state_.mark = last.mark;
-    state_.unread_record = stored.unread_record;
-    state_.unread_marks = last.unread;
+    state_.record_status = stored.record_status;
+    state_.marks_status = last.unread;
   }
   if (const Status unread = unchecked(); !unread.ok()) {
     log_.Log(LogLevel::kWarn, "cannot check for data loss",
              {{"etcd_cluster", name_}, {"error", unread}});
   }
-  rounds_.Start(stop, {.round = [this](const std::stop_token& own) { return RunOnce(own); }});
+  background_.Start(stop, {.round = [this](const std::stop_token& own) { return RunOnce(own); }});
 }
 
 void DataWatch::Note(const diagnosis::Verdict& verdict, const etcd::ClusterView& view) {
   const std::optional<DataMark> now = diagnosis::MarkOf(verdict, view.started);
   {
     const MutexLock lock(mutex_);
-    // A view that began before the end of another one can have lower numbers.
-    if (!now || state_.suspicion || state_.record.loss || view.began < state_.marked) return;
+    // A view that began before the previous one ended can have a lower revision without any loss.
+    if (!now || state_.suspicion || state_.record.loss || view.began < state_.marked_at) return;
     // Only a backup directory knows which cluster has replaced which.
     const bool is_comparable =
         state_.mark && (!directory_.empty() || state_.mark->cluster_id == now->cluster_id);
     if (is_comparable) state_.suspicion = diagnosis::FindLoss(*state_.mark, *now);
     if (!state_.suspicion) {
       state_.mark = now;
-      state_.marked = view.began + view.duration;
+      state_.marked_at = view.began + view.duration;
       return;
     }
   }
-  rounds_.Wake();
+  background_.Wake();
 }
 
 void DataWatch::NoteOtherHistory(const DataMark& before, const std::string& reason) {
@@ -145,9 +146,9 @@ void DataWatch::NoteOtherHistory(const DataMark& before, const std::string& reas
                             "the cluster has lost data, or a member has served corrupt data: the "
                             "history no longer matches the archive (" +
                             reason + ")"};
-    state_.is_proven = true;
+    state_.is_from_archive = true;
   }
-  rounds_.Wake();
+  background_.Wake();
 }
 
 std::optional<DataLoss> DataWatch::loss() const {
@@ -159,25 +160,27 @@ std::optional<DataLoss> DataWatch::loss() const {
         "restart etcd-warden";
     return unsaved;
   }
-  if (state_.record.loss || state_.unread_record.code() != Code::kDataLoss)
+  if (state_.record.loss || state_.record_status.code() != Code::kDataLoss)
     return state_.record.loss;
   return DataLoss{.evidence =
                       "the cluster may have lost data, but the record is empty or damaged: " +
-                      state_.unread_record.cause()};
+                      state_.record_status.cause()};
 }
 
 Status DataWatch::unchecked() const {
   const MutexLock lock(mutex_);
-  return state_.unread_record.ok() ? state_.unread_marks : state_.unread_record;
+  return state_.record_status.ok() ? state_.marks_status : state_.record_status;
 }
 
 std::optional<DataMark> DataWatch::QueryMark(const std::stop_token& stop) const {
-  const auto observation = cluster_->Observe({.at = clock_.Steady() + kAnswerTime, .stop = stop});
+  const auto observation =
+      cluster_->Observe({.at = clock_.Steady() + kMarkQueryTimeout, .stop = stop});
   const etcd::ClusterView& view = observation->Wait();
   return diagnosis::MarkOf(diagnosis::Diagnose({.view = view}), view.started);
 }
 
-// Costs etcd a snapshot, so each unknown cluster is searched once, and failures back off.
+// The search streams a snapshot from etcd, so it runs once per unknown cluster, and backs off after
+// a failure.
 void DataWatch::FindRestoreRecord(const State& state, const DataMark& now,
                                   const std::stop_token& stop) {
   const std::optional<DataLoss>& loss = state.record.loss ? state.record.loss : state.suspicion;
@@ -203,7 +206,7 @@ void DataWatch::FindRestoreRecord(const State& state, const DataMark& now,
   const Status searched = search();
   search_.retry_at = SteadyTime::max();
   if (searched.ok()) return;
-  search_.retry_at = clock_.Steady() + kLossPoll * (1 << std::min(search_.failures++, 10));
+  search_.retry_at = clock_.Steady() + kLossPollInterval * (1 << std::min(search_.failures++, 10));
   log_.Log(LogLevel::kWarn, "cannot look for the record of a restore",
            {{"etcd_cluster", name_}, {"error", searched}});
 }
@@ -213,7 +216,7 @@ void DataWatch::FindRestoreRecord(const State& state, const DataMark& now,
 bool DataWatch::ReadRecord(State& state) const {
   if (directory_.empty()) return false;
   const Result<backup::LossRecord> record = backup::LoadLossRecord(files_, directory_);
-  state.unread_record = record.status();
+  state.record_status = record.status();
   if (!record.ok()) return false;
   const bool is_same = HasSameStart(*record, state.record);
   if (is_same && state.record.loss) return false;
@@ -224,15 +227,15 @@ bool DataWatch::ReadRecord(State& state) const {
     const bool is_restored = record->baseline && !HasSameBaseline(*record, state.record);
     if (state.record.loss || is_restored || (state.mark && state.mark->at <= record->settled)) {
       state.mark = record->baseline;
-      if (!state.is_proven) state.suspicion.reset();
+      if (!state.is_from_archive) state.suspicion.reset();
     }
   }
   state.record = *record;
   return is_accepted;
 }
 
-// Whether the backup directory has anything that scrapes cannot see.
-bool DataWatch::HasNews(const State& state) const {
+// Whether the records in the backup directory need attention, which scrapes cannot detect.
+bool DataWatch::HasRecordChanges(const State& state) const {
   constexpr const char* kIfUnread = "the next round retries";
   const auto stored = backup::LoadLossRecord(files_, directory_).IgnoreError(kIfUnread);
   if (!stored) return false;
@@ -261,7 +264,7 @@ std::optional<DataMark> DataWatch::ApplyRecords(State& state, std::optional<Data
   }
   if (!now) return now;
   std::optional<DataMark> before = state.mark;
-  if (state.suspicion && !state.is_proven) before = state.suspicion->before;
+  if (state.suspicion && !state.is_from_archive) before = state.suspicion->before;
   if (state.record.loss) before = state.record.loss->before;
   if (!before) return now;
   backup::NoteRunning(files_, directory_, before, *now).IgnoreError("the next round retries");
@@ -293,12 +296,12 @@ bool DataWatch::IsExpected(const DataMark& before, const DataMark& now) const {
 void DataWatch::Confirm(State& state, const DataMark& now) const {
   const DataLoss suspicion = std::exchange(state.suspicion, std::nullopt).value();
   std::optional<DataLoss> loss = diagnosis::FindLoss(suspicion.before, now);
-  const bool is_proven = std::exchange(state.is_proven, false);
-  if (is_proven && !loss)
+  const bool is_from_archive = std::exchange(state.is_from_archive, false);
+  if (is_from_archive && !loss)
     loss = {.before = suspicion.before, .found = now, .evidence = suspicion.evidence};
-  // The archive can still report a history that has been given up.
-  const bool is_explained =
-      (is_proven && !state.record.Counts(suspicion.before)) || IsExpected(suspicion.before, now);
+  // The archive can still report a divergence from a timeline that was deliberately abandoned.
+  const bool is_explained = (is_from_archive && !state.record.Counts(suspicion.before)) ||
+                            IsExpected(suspicion.before, now);
   state.mark = now;
   if (!loss || is_explained) return;
   log_.Log(LogLevel::kError, "data loss detected",
@@ -307,7 +310,7 @@ void DataWatch::Confirm(State& state, const DataMark& now) const {
   state.is_unsaved = true;
 }
 
-Result<bool> DataWatch::HasDataBack(const DataLoss& loss, const std::stop_token& stop) const {
+Result<bool> DataWatch::IsDataBack(const DataLoss& loss, const std::stop_token& stop) const {
   const Deadline deadline{.at = clock_.Steady() + 3 * snapshot::kAttestTimeout, .stop = stop};
   const auto cluster_has = [&](const Writes& writes) {
     const std::unique_ptr<etcd::Reads> reads = etcd::MakeReads(options_, clock_);
@@ -315,7 +318,7 @@ Result<bool> DataWatch::HasDataBack(const DataLoss& loss, const std::stop_token&
       return HasWrites(writes, *reads, endpoint, deadline) == mvcc::Answer::kYes;
     });
   };
-  // The archive is the better witness, because it has the last writes before the loss.
+  // The archive is the better reference, because it has the last writes before the loss.
   const auto archived = ReadLastArchivedWrites(files_, directory_, loss.before, stop)
                             .IgnoreError("a backup is compared instead");
   if (archived && !archived->empty()) return cluster_has(*archived);
@@ -323,14 +326,15 @@ Result<bool> DataWatch::HasDataBack(const DataLoss& loss, const std::stop_token&
   WARDEN_ASSIGN_OR_RETURN(
       const backup::SummaryPtr summary,
       backup::SummaryCache::Of(files_, directory_)->Read(backup::Freshness::kNames));
-  WARDEN_ASSIGN_OR_RETURN(const backup::Brief* witness,
-                          FindWitness(files_, directory_, *summary, loss, manifest_key_file_));
-  if (witness == nullptr) return false;
-  const Files::Path path = directory_ / backup::SnapshotName(witness->id);
+  WARDEN_ASSIGN_OR_RETURN(
+      const backup::Brief* reference,
+      FindReferenceBackup(files_, directory_, *summary, loss, manifest_key_file_));
+  if (reference == nullptr) return false;
+  const Files::Path path = directory_ / backup::SnapshotName(reference->id);
   WARDEN_ASSIGN_OR_RETURN(const auto file, archive::OpenSnapshotFile(files_, path));
   const snapshot::AttestContext context{
       {.clock = clock_}, *cluster_, config::AttestPolicy::kAll, loss.before.cluster_id};
-  const std::int64_t revision = witness->revision.value_or(0);
+  const std::int64_t revision = reference->revision.value_or(0);
   const auto by_hash = snapshot::Attest(context, *file.keys, revision, deadline).verdict;
   if (by_hash != snapshot::Verdict::kUnattested) return by_hash == snapshot::Verdict::kAttested;
   // The first writes of a new cluster can be the same as those of the old one.
@@ -344,23 +348,23 @@ Result<bool> DataWatch::HasDataBack(const DataLoss& loss, const std::stop_token&
 // the archive or a backup. It succeeds if, for example, the original disk was mounted again.
 void DataWatch::CheckLossEnded(State& state, const DataMark& now, const std::stop_token& stop) {
   DataLoss& loss = state.record.loss.value();
-  const std::optional<DataLoss> by_numbers = diagnosis::FindLoss(loss.before, now);
+  const std::optional<DataLoss> loss_by_position = diagnosis::FindLoss(loss.before, now);
   bool has_ended = false;
   if (directory_.empty()) {
-    has_ended = std::chrono::abs(now.at - loss.found.at) > kRememberedWithoutBackups;
+    has_ended = std::chrono::abs(now.at - loss.found.at) > kLossTtlWithoutBackups;
   } else if (IsExpected(loss.before, now)) {
     has_ended = true;
   } else if (now.cluster_id != loss.found.cluster_id) {
-    has_ended = !by_numbers;  // the endpoints lead to the right cluster again
-  } else if (by_numbers) {
+    has_ended = !loss_by_position;  // the endpoints lead to the right cluster again
+  } else if (loss_by_position) {
     next_comparison_ = {};
-    // An old copy of the data can have come back. A backup of that time then proves nothing.
+    // An old copy of the data may be back. Matching a backup that old would not end the loss.
     if (now.revision < loss.before.revision) {
       loss.found.revision = std::max(loss.found.revision, now.revision);
     }
   } else if (clock_.Steady() >= next_comparison_) {
     next_comparison_ = clock_.Steady() + kComparisonInterval;
-    has_ended = HasDataBack(loss, stop).IgnoreError("the loss stays open").value_or(false);
+    has_ended = IsDataBack(loss, stop).IgnoreError("the loss stays open").value_or(false);
   }
   if (has_ended) {
     log_.Log(LogLevel::kInfo, "data loss is no longer reported", {{"etcd_cluster", name_}});
@@ -368,8 +372,8 @@ void DataWatch::CheckLossEnded(State& state, const DataMark& now, const std::sto
     if (!directory_.empty()) state.record = backup::Settle(files_, directory_, clock_.Now());
     state.record.SetBaseline(now);
     state.mark = now;
-  } else if (by_numbers && now.cluster_id != loss.found.cluster_id) {
-    loss = *by_numbers;
+  } else if (loss_by_position && now.cluster_id != loss.found.cluster_id) {
+    loss = *loss_by_position;
   } else {
     return;
   }
@@ -382,23 +386,23 @@ Nanoseconds DataWatch::RunOnce(const std::stop_token& stop) {
     const MutexLock lock(mutex_);
     state = state_;
   }
-  const bool was_calm = !state.suspicion && !state.record.loss;
-  if (was_calm && !state.is_unsaved && unchecked().ok()) {
+  const bool was_normal = !state.suspicion && !state.record.loss;
+  if (was_normal && !state.is_unsaved && unchecked().ok()) {
     if (directory_.empty()) return kUntilWoken;
     if (state.mark) FindRestoreRecord(state, *state.mark, stop);
-    if (!HasNews(state)) return kRecordPoll;
+    if (!HasRecordChanges(state)) return kRecordPollInterval;
   }
-  const bool was_proven = state.is_proven;
+  const bool was_from_archive = state.is_from_archive;
   const backup::LossRecord known = state.record;
   std::optional<DataMark> now = QueryMark(stop);
   if (now) FindRestoreRecord(state, *now, stop);
   // An interrupted search must not leave a loss on record.
-  if (stop.stop_requested() && !state.is_unsaved) return kLossPoll;
+  if (stop.stop_requested() && !state.is_unsaved) return kLossPollInterval;
   now = ApplyRecords(state, now, stop);
   const bool has_new_start = !HasSameStart(known, state.record);
-  if (now && !state.unread_marks.ok()) {
+  if (now && !state.marks_status.ok()) {
     const backup::LastMark last = backup::FindLastMark(files_, directory_, state.record, now->at);
-    state.unread_marks = last.unread;
+    state.marks_status = last.unread;
     if (last.mark && !state.suspicion) state.suspicion = diagnosis::FindLoss(*last.mark, *now);
   }
   if (now && state.record.loss) {
@@ -407,23 +411,24 @@ Nanoseconds DataWatch::RunOnce(const std::stop_token& stop) {
   } else if (now && state.suspicion) {
     Confirm(state, *now);
   }
-  if (state.record.IsDatedAfter(clock_.Now()) && state.unread_record.ok() && !directory_.empty()) {
+  if (state.record.IsDatedAfter(clock_.Now()) && state.record_status.ok() && !directory_.empty()) {
     state.record = backup::Redate(files_, directory_, state.record, clock_.Now());
     state.is_unsaved = true;
   }
   if (state.is_unsaved) StoreRecord(state);
-  state.marked = clock_.Steady();
+  state.marked_at = clock_.Steady();
   const MutexLock lock(mutex_);
   // Scrapes continue during a round that only retries the disk.
-  if (was_calm && !state.record.loss && !has_new_start) {
+  if (was_normal && !state.record.loss && !has_new_start) {
     state.suspicion = state_.suspicion;
     state.mark = state_.mark;
   }
   // The archive may have reported meanwhile.
-  if (state_.is_proven && !was_proven && !state.record.loss) state.suspicion = state_.suspicion;
-  state.is_proven = state.suspicion && state_.is_proven;
+  if (state_.is_from_archive && !was_from_archive && !state.record.loss)
+    state.suspicion = state_.suspicion;
+  state.is_from_archive = state.suspicion && state_.is_from_archive;
   state_ = std::move(state);
-  return kLossPoll;
+  return kLossPollInterval;
 }
 
 Result<std::optional<DataLoss>> FindLostData(Files& files, const Files::Path& directory,

@@ -4,6 +4,13 @@
 // For example, a scrape sees revision 5 after revision 1000. Scrapes only compare numbers in memory
 // (diagnosis/data_loss.h), so this is just a suspicion. A background task queries the cluster
 // again, and confirms the loss unless a recorded restore or undo explains it.
+//
+// The detector is in one of three states:
+// - Normal: `mark` follows the cluster. A scrape or the archive can raise a suspicion. A loss that
+//   a backup has recorded is taken over directly.
+// - Suspected: `suspicion` is set. The background task confirms the loss, or returns to normal.
+// - Lost: `record.loss` is set. It is cleared by a recorded restore, by the return of the old data,
+//   or by `backup adopt`.
 #pragma once
 
 #include <memory>
@@ -47,13 +54,13 @@ class DataWatch {
  private:
   struct State {
     std::optional<diagnosis::DataMark> mark;  // the latest position on the current timeline
-    SteadyTime marked{};
+    SteadyTime marked_at{};
     std::optional<diagnosis::DataLoss> suspicion;
-    bool is_proven = false;  // the suspicion comes from a comparison of content
+    bool is_from_archive = false;  // the archive raised the suspicion by comparing content
     backup::LossRecord record;
     bool is_unsaved = false;
-    Status unread_record;
-    Status unread_marks;
+    Status record_status;
+    Status marks_status;
   };
 
   std::optional<diagnosis::DataMark> QueryMark(const std::stop_token& stop) const;
@@ -61,14 +68,14 @@ class DataWatch {
                          const std::stop_token& stop);
   // Returns whether the current data has been accepted since the last read.
   bool ReadRecord(State& state) const;
-  bool HasNews(const State& state) const;
+  bool HasRecordChanges(const State& state) const;
   std::optional<diagnosis::DataMark> ApplyRecords(State& state,
                                                   std::optional<diagnosis::DataMark> now,
                                                   const std::stop_token& stop) const;
   void StoreRecord(State& state) const;
   void Confirm(State& state, const diagnosis::DataMark& now) const;
   void CheckLossEnded(State& state, const diagnosis::DataMark& now, const std::stop_token& stop);
-  Result<bool> HasDataBack(const diagnosis::DataLoss& loss, const std::stop_token& stop) const;
+  Result<bool> IsDataBack(const diagnosis::DataLoss& loss, const std::stop_token& stop) const;
   bool IsExpected(const diagnosis::DataMark& before, const diagnosis::DataMark& now) const;
 
   const std::string name_;
@@ -89,7 +96,7 @@ class DataWatch {
 
   mutable Mutex mutex_;
   State state_ WARDEN_GUARDED_BY(mutex_);
-  Background rounds_;
+  Background background_;
 };
 
 // The one-time check for CLI commands. Returns the loss that is recorded in the backup directory,

@@ -11,7 +11,7 @@ DiskReader::DiskReader(std::function<DiskFacts()> read) : read_(std::move(read))
 
 std::uint64_t DiskReader::Request() {
   const MutexLock lock(mutex_);
-  requested_ = begun_ + 1;
+  requested_ = started_ + 1;
   work_.Wake();
   return requested_;
 }
@@ -24,21 +24,22 @@ backup::SummaryPtr DiskReader::LastBackups() {
 Nanoseconds DiskReader::Read() {
   {
     const MutexLock lock(mutex_);
-    if (requested_ == begun_) return kUntilWoken;
-    ++begun_;
+    if (requested_ == started_) return kUntilWoken;
+    ++started_;
   }
   DiskFacts facts = read_();
   const MutexLock lock(mutex_);
   facts_ = std::move(facts);
-  finished_ = begun_;
-  ended_.NotifyAll();
+  finished_ = started_;
+  read_finished_.NotifyAll();
   return kUntilWoken;
 }
 
-DiskFacts DiskReader::Await(std::uint64_t reading, SteadyTime until) {
+DiskFacts DiskReader::Await(std::uint64_t read_number, SteadyTime until) {
   const MutexLock lock(mutex_);
-  while (finished_ < reading && SystemClock().Steady() < until) ended_.WaitUntil(mutex_, until);
-  if (finished_ >= reading) return facts_;
+  while (finished_ < read_number && SystemClock().Steady() < until)
+    read_finished_.WaitUntil(mutex_, until);
+  if (finished_ >= read_number) return facts_;
   return DiskFacts::Unknown(
       {Code::kDeadlineExceeded, "the disk of the backup directory has not answered in time"});
 }

@@ -18,7 +18,7 @@ class DiskReader {
   // Schedules a read, and returns the number to pass to Await().
   std::uint64_t Request() WARDEN_EXCLUDES(mutex_);
   // Waits for that read. Returns DiskFacts::Unknown if the system clock reaches `until` first.
-  DiskFacts Await(std::uint64_t reading, SteadyTime until) WARDEN_EXCLUDES(mutex_);
+  DiskFacts Await(std::uint64_t read_number, SteadyTime until) WARDEN_EXCLUDES(mutex_);
   // Returns the backups from the last finished read without waiting. May be null.
   backup::SummaryPtr LastBackups() WARDEN_EXCLUDES(mutex_);
 
@@ -27,9 +27,9 @@ class DiskReader {
 
   const std::function<DiskFacts()> read_;
   Mutex mutex_;
-  CondVar ended_;
+  CondVar read_finished_;
   std::uint64_t requested_ WARDEN_GUARDED_BY(mutex_) = 0;
-  std::uint64_t begun_ WARDEN_GUARDED_BY(mutex_) = 0;
+  std::uint64_t started_ WARDEN_GUARDED_BY(mutex_) = 0;
   std::uint64_t finished_ WARDEN_GUARDED_BY(mutex_) = 0;
   DiskFacts facts_ WARDEN_GUARDED_BY(mutex_);
   Background work_;

@@ -37,12 +37,12 @@ void IncidentStore::Start(const std::stop_token& stop) {
   } else if (stored.error().code() != Code::kNotFound) {
     log_.Log(LogLevel::kWarn, "cannot read the earlier incidents", {{"error", stored.error()}});
   }
-  rounds_.Start(stop, {.round = [this](const std::stop_token&) { return Save(); },
+  writer_.Start(stop, {.round = [this](const std::stop_token&) { return Save(); },
                        .finish = [this] { Save(); }});
 }
 
 void IncidentStore::Update() {
-  if (monitor_->CountIncidentChanges() != saved_) rounds_.Wake();
+  if (monitor_->CountIncidentChanges() != saved_) writer_.Wake();
 }
 
 Nanoseconds IncidentStore::Save() {

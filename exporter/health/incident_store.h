@@ -34,7 +34,7 @@ class IncidentStore {
   Files& files_;
   Logger& log_;
   std::atomic<std::uint64_t> saved_ = 0;  // IncidentLog::changes
-  Background rounds_;
+  Background writer_;
 };
 
 }  // namespace warden::health

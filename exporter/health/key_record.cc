@@ -22,7 +22,7 @@ bool HasCommonEntry(const std::vector<std::string>& one, const std::vector<std::
   return std::ranges::find_first_of(one, other) != one.end();
 }
 
-// Returns why the drill's key is unusable, or an empty string. Fails if age cannot tell.
+// Returns why the drill's key is unusable, or an empty string. Fails if the test is inconclusive.
 Result<std::string> TestDrillKey(const config::BackupConfig& backup, const KeysInUse& keys,
                                  const Deadline& deadline) {
   if (!backup.drill || backup.drill->age_identity_file.empty()) return std::string();
@@ -109,7 +109,7 @@ Status RefreshKeyRecord(Files& files, const config::BackupConfig& backup,
   if (backup.destinations.empty()) return {};
   WARDEN_ASSIGN_OR_RETURN(const KeysInUse keys, KeysInUse::Read(backup));
   if (!keys.needs_key()) return {};
-  // age takes a while, so it runs before the record is read, which a command may replace.
+  // age is slow and a command may replace the record meanwhile, so the record is read afterwards.
   const Result<std::string> drill_key_error = TestDrillKey(backup, keys, deadline);
   WARDEN_ASSIGN_OR_RETURN(const auto stored, LoadKeyRecord(files, backup));
   KeyRecord record = stored.value_or(KeyRecord::Of(keys));

@@ -39,12 +39,12 @@ struct KeyRecord {
   // nullopt: no key file was tested, and the fields above are what the daemon first saw in use.
   std::optional<WallTime> tested = {};
   std::string error = {};            // why the last test failed
-  std::string drill_key_error = {};  // why the daemon's own key does not open the copies
+  std::string drill_key_error = {};  // why the daemon's own key cannot decrypt the copies
 
   // Assumes a key that matches everything in use.
   static KeyRecord Of(const KeysInUse& keys);
   // Describes what has changed since the record was made; empty if the same key still works. One
-  // destination is enough, because a recovery key leads to only one.
+  // destination is enough, because a recovery key refers to only one.
   std::string FindChange(const KeysInUse& keys) const;
   void ListFields(RecordFields& fields);
   friend bool operator==(const KeyRecord&, const KeyRecord&) = default;

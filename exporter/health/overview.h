@@ -20,9 +20,9 @@ bool HasNoBackupYet(const BackupFacts& facts);
 
 struct LatestBackup {
   Finding finding;
-  std::optional<WallTime> seen;  // here or at a destination; another instance's word does not count
+  std::optional<WallTime> seen;  // locally or off-site, not just reported by another instance
 };
-// There must be a backup, here or on another instance.
+// There must be a backup, on this or another instance.
 LatestBackup DescribeLatestBackup(const BackupFacts& facts, const Backups& backups);
 // The destination must have a copy.
 std::string DescribeCopies(const offsite::DestinationSubject& destination,

@@ -1,5 +1,5 @@
-// The answer to "could I recover right now?": a fixed checklist, which `status`, `doctor`, the
-// status page and the metrics all show. recovery_checks.h fills it in.
+// The fixed checklist that says whether a recovery would work right now, which `status`, `doctor`,
+// the status page and the metrics all show. recovery_checks.h fills it in.
 #pragma once
 
 #include <array>
@@ -21,10 +21,10 @@ inline constexpr const char* kRecoveryAlert = "EtcdRecoveryCheckFailed";
 
 enum class CheckId { kBackupsRunning, kData, kOffsite, kKey, kRestore, kControlPlane };
 inline constexpr std::size_t kCheckCount = 6;
-std::string_view CheckName(CheckId id);   // for programs: "backups_running"
+std::string_view CheckName(CheckId id);   // for JSON and metrics: "backups_running"
 std::string_view CheckLabel(CheckId id);  // for people: "backups"
 
-// From best to worst.
+// The states are ordered from best to worst. Each assessment computes them anew.
 enum class CheckState {
   kVerified,
   kNotConfigured,  // a deliberate choice, which raises no alert
@@ -39,7 +39,7 @@ struct RecoveryCheck {
   std::string text = {};
   std::optional<WallTime> evidence = {};  // when the text was last seen to be true
   Remedy next_step = {};
-  // Of a failed check:
+  // The next two fields apply only to a failed check.
   std::string alert = {};
   Severity severity = Severity::kWarning;
   bool applies = true;  // false for the control plane of a plain etcd, for example

@@ -60,7 +60,7 @@ RecoveryReport ReadRecoveryReport(const config::ClusterConfig& cluster,
                                         .verdict = &verdict,
                                         .daemon = daemon})};
   for (const Finding& each : CheckNewest(*facts, cluster.name)) {
-    // The checklist has the descriptions, which have no alert.
+    // Findings without an alert are only descriptions, which the checklist already shows.
     const bool is_problem = !each.alert.empty() || each.severity == Severity::kUnknown;
     if (is_problem &&
         std::ranges::count(report.recovery.checks, each.found, &RecoveryCheck::text) == 0)

@@ -1,4 +1,4 @@
-// The recovery checklist for `status`, from the records in the backup directory.
+// Builds the recovery checklist for `status` from the records in the backup directory.
 #pragma once
 
 #include "exporter/health/recovery_checks.h"

@@ -31,19 +31,19 @@ class StatusCheckup : public ::testing::Test {
   Result<Json> daemon_ = Status(Code::kNotFound, "no daemon runs");
 };
 
-TEST_F(StatusCheckup, AFailedReadKeepsTheVerdictOrIsNamed) {
+TEST_F(StatusCheckup, AFailedReadKeepsTheVerdictOrIsReported) {
   for (const bool is_lost : {false, true}) {
     backup::LossRecord record;
     if (is_lost) record.loss = {{support::kClusterId, 9000}, {support::kClusterId, 1}, "lost"};
     ASSERT_TRUE(backup::SaveLossRecord(MachineFiles(), directory_.path(), record).ok());
-    const diagnosis::Verdict whole = Check();
-    ASSERT_EQ(whole.IsHealthy(), !is_lost);
+    const diagnosis::Verdict baseline = Check();
+    ASSERT_EQ(baseline.IsHealthy(), !is_lost);
     const int reads = support::FailEachRead(MachineFiles(), [&](Files& files) {
       const diagnosis::Verdict verdict = Check(files);
-      const bool is_named =
+      const bool is_reported =
           FirstProblem(verdict.findings).find(directory_.path().string()) != std::string::npos;
-      EXPECT_TRUE(verdict.findings == whole.findings || is_named);
-      EXPECT_LE(verdict.IsHealthy(), whole.IsHealthy());
+      EXPECT_TRUE(verdict.findings == baseline.findings || is_reported);
+      EXPECT_LE(verdict.IsHealthy(), baseline.IsHealthy());
     });
     EXPECT_GT(reads, 0);
   }
@@ -60,26 +60,26 @@ TEST_F(StatusCheckup, AUserWhoMayNotReadTheBackupsStillSucceeds) {
   EXPECT_EQ(verdict.unchecked.back().subject, "data");
 }
 
-TEST_F(StatusCheckup, AFailedCallKeepsTheVerdictOrIsNamed) {
-  std::vector<etcd::ClusterView> worlds(8, view_);
-  support::FailStatus(worlds[1].endpoints[0]);
-  support::FailRead(worlds[2].endpoints[1]);
-  support::ReportError(worlds[3], "memberID:1 alarm:NOSPACE");
-  worlds[4].endpoints[2].status.value->cluster_id = support::kForeignClusterId;
-  worlds[5].endpoints[2].status.value->revision += 50'000;
-  worlds[6].endpoints[2].member_list->value = support::MakeList(4);
-  worlds[7].endpoints.resize(1);
-  for (const etcd::ClusterView& world : worlds) {
-    SCOPED_TRACE(&world - worlds.data());
-    view_ = world;
-    const diagnosis::Verdict whole = Check();
-    support::FailEachRpc(world, [&](const etcd::ClusterView& view) {
+TEST_F(StatusCheckup, AFailedCallKeepsTheVerdictOrIsReported) {
+  std::vector<etcd::ClusterView> scenarios(8, view_);
+  support::FailStatus(scenarios[1].endpoints[0]);
+  support::FailRead(scenarios[2].endpoints[1]);
+  support::ReportError(scenarios[3], "memberID:1 alarm:NOSPACE");
+  scenarios[4].endpoints[2].status.value->cluster_id = support::kForeignClusterId;
+  scenarios[5].endpoints[2].status.value->revision += 50'000;
+  scenarios[6].endpoints[2].member_list->value = support::MakeList(4);
+  scenarios[7].endpoints.resize(1);
+  for (const etcd::ClusterView& scenario : scenarios) {
+    SCOPED_TRACE(&scenario - scenarios.data());
+    view_ = scenario;
+    const diagnosis::Verdict baseline = Check();
+    support::FailEachRpc(scenario, [&](const etcd::ClusterView& view) {
       view_ = view;
       const diagnosis::Verdict verdict = Check();
-      EXPECT_LE(verdict.IsHealthy(), whole.IsHealthy());
-      EXPECT_LE(verdict.voters_working, whole.voters_working);
-      const bool is_named = !verdict.IsHealthy() || verdict.unchecked != whole.unchecked;
-      EXPECT_TRUE(verdict.findings == whole.findings || is_named);
+      EXPECT_LE(verdict.IsHealthy(), baseline.IsHealthy());
+      EXPECT_LE(verdict.voters_working, baseline.voters_working);
+      const bool is_reported = !verdict.IsHealthy() || verdict.unchecked != baseline.unchecked;
+      EXPECT_TRUE(verdict.findings == baseline.findings || is_reported);
     });
   }
 }
@@ -93,15 +93,15 @@ TEST_F(StatusCheckup, UsesOnlyReadingsOfTheSameClusterAndClock) {
   daemon_ = share(support::kClusterId, {});
   EXPECT_TRUE(Check().Has(Cause::kDataDiffers));
   EXPECT_TRUE(Check().unchecked.empty());
-  for (const Json& answer : {share(support::kForeignClusterId, {}),
-                             share(support::kClusterId, Seconds(7200)), Json::object()}) {
-    daemon_ = answer;
+  for (const Json& response : {share(support::kForeignClusterId, {}),
+                               share(support::kClusterId, Seconds(7200)), Json::object()}) {
+    daemon_ = response;
     EXPECT_FALSE(Check().Has(Cause::kDataDiffers));
     EXPECT_EQ(Check().unchecked.size(), 1U);
   }
 }
 
-TEST_F(StatusCheckup, NamesEachSilentMemberOnceAndDropsFaultsThatHaveEnded) {
+TEST_F(StatusCheckup, ReportsEachUnreachableMemberOnceAndDropsResolvedFailures) {
   support::Incident seen;
   for (etcd::EndpointView& endpoint : seen.view.endpoints) support::FailStatus(endpoint);
   seen.Pass(Seconds(15));

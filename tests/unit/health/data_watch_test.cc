@@ -1,4 +1,4 @@
-// When lost data is reported, and what ends the report.
+// Tests when data loss is reported, and what clears it.
 #include "exporter/health/data_watch.h"
 
 #include <gtest/gtest.h>
@@ -95,7 +95,7 @@ class DataWatchTest : public ::testing::Test {
     ASSERT_TRUE(
         backup::SaveRevisionMark(files_, dir_.path(), {kClusterId, 5000, clock_.Now()}).ok());
   }
-  // What a command says about a cluster at this revision.
+  // Returns the result of a command's one-time check of a cluster at this revision.
   std::string Check(std::int64_t revision) {
     const etcd::ClusterView view = MakeView(revision, 6000, kClusterId);
     const auto loss =
@@ -163,14 +163,14 @@ TEST_F(DataWatchTest, ARestoreEndsTheLoss) {
   EXPECT_TRUE(MayPrune());
 }
 
-TEST_F(DataWatchTest, AnotherClusterIsALossUntilTheRightOneAnswersAgain) {
+TEST_F(DataWatchTest, AnotherClusterIsALossUntilTheRightOneRespondsAgain) {
   Scrape(7000, 8000, kForeignClusterId);
   EXPECT_EQ(watch_->loss().value().found.cluster_id, kForeignClusterId);
   Scrape(5010, 6010);
   EXPECT_EQ(Reported(), "");
 }
 
-TEST_F(DataWatchTest, MembersWithoutAQuorumProveNoLoss) {
+TEST_F(DataWatchTest, ReportsNoLossWithoutAQuorum) {
   etcd::ClusterView view = MakeView(1, 4, kClusterId);
   for (etcd::EndpointView& endpoint : view.endpoints) warden::testing::FailRead(endpoint);
   cluster_->SetView(view);
@@ -178,14 +178,14 @@ TEST_F(DataWatchTest, MembersWithoutAQuorumProveNoLoss) {
   EXPECT_EQ(Reported(), "");
 }
 
-TEST_F(DataWatchTest, OneOldAnswerIsNoLoss) {
+TEST_F(DataWatchTest, OneStaleResponseIsNoLoss) {
   const etcd::ClusterView old = MakeView(4990, 5990, kClusterId);
   cluster_->SetView(MakeView(5001, 6001, kClusterId));
   Scrape(old);
   EXPECT_EQ(Reported(), "");
 }
 
-TEST_F(DataWatchTest, TheArchiveFindsALossThatNumbersDoNotShow) {
+TEST_F(DataWatchTest, TheArchiveFindsALossThatRevisionsDoNotShow) {
   watch_->NoteOtherHistory({.cluster_id = kClusterId, .revision = 5000, .at = clock_.Now()},
                            "revision 5000 has another content");
   Scrape(5200, 6200);
@@ -239,7 +239,7 @@ TEST_F(DataWatchTest, EmptyRevisionMarksNeverRuleOutALoss) {
   EXPECT_FALSE(backup::UpdateLossRecord(files_, dir_.path()).ok());
 }
 
-TEST_F(DataWatchTest, ReplacingDamagedMarksDoesNotEndTheDoubt) {
+TEST_F(DataWatchTest, LossStaysUnknownAfterDamagedMarksAreReplaced) {
   StoreBackupAndMark();
   dir_.Write(std::string(backup::kRevisionsName), "");
   Restart();
@@ -279,7 +279,7 @@ class DivergedBackupsTest : public DataWatchTest {
  protected:
   // `puts` maps revisions to values.
   void TakeBackup(const std::map<std::int64_t, std::string>& puts, mvcc::Compaction compaction = {},
-                  bool is_rotten = false) {
+                  bool is_corrupt = false) {
     using warden::testing::RevisionKey;
     warden::testing::BoltBuckets buckets;
     for (const auto& [revision, value] : puts) {
@@ -290,7 +290,7 @@ class DivergedBackupsTest : public DataWatchTest {
     meta["scheduledCompactRev"] = RevisionKey(compaction.revision);
     if (compaction.is_finished) meta["finishedCompactRev"] = RevisionKey(compaction.revision);
     std::string file = warden::testing::BoltFile(buckets).bytes();
-    file += warden::testing::Sha256(is_rotten ? "other" : file);
+    file += warden::testing::Sha256(is_corrupt ? "other" : file);
 
     clock_.Advance(Seconds(60));
     backup::Manifest manifest = backup::MakeManifest(backup::MakeId(clock_.Now(), 1), file);

@@ -22,9 +22,9 @@ TEST(DiskReader, AHungDiskIsUnknownAndALaterRequestGetsNewFacts) {
   EXPECT_EQ(late.unreadable.code(), Code::kDeadlineExceeded);
   EXPECT_FALSE(late.drills->ok());
   hung.count_down();
-  const SteadyTime patience = clock.Steady() + Seconds(600);
-  EXPECT_EQ(reader.Await(first, patience).space->free_bytes, 1U);
-  EXPECT_EQ(reader.Await(reader.Request(), patience).space->free_bytes, 2U);
+  const SteadyTime deadline = clock.Steady() + Seconds(600);
+  EXPECT_EQ(reader.Await(first, deadline).space->free_bytes, 1U);
+  EXPECT_EQ(reader.Await(reader.Request(), deadline).space->free_bytes, 2U);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Evidence about the members that comes from the backups.
+// Tests how the hash comparisons of backups affect the members' health.
 #include "exporter/health/facts.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 namespace warden::health {
 namespace {
 
-TEST(GatherEtcd, NamesAMemberThatHasDifferedUntilABackupComparesItAgain) {
+TEST(GatherEtcd, ReportsAnInconsistentMemberUntilABackupComparesItAgain) {
   const etcd::ClusterView view = warden::testing::MakeView(3, "3.5.21");
   const config::ClusterConfig config;
   PosixFiles files;
@@ -32,26 +32,26 @@ TEST(GatherEtcd, NamesAMemberThatHasDifferedUntilABackupComparesItAgain) {
                         .log = log,
                         .certificates = certificates,
                         .last_backups = [&] { return backups; }};
-  const auto judge = [&] { return GatherEtcd(sources, view, {}).subject.verdict; };
+  const auto diagnose = [&] { return GatherEtcd(sources, view, {}).subject.verdict; };
   const std::uint64_t leader = warden::testing::kMemberIds[1];
   const std::uint64_t follower = warden::testing::kMemberIds[2];
   add_backup(3, "attested (2 of 3)");
-  EXPECT_FALSE(judge().Has(Cause::kDataDiffers));
+  EXPECT_FALSE(diagnose().Has(Cause::kDataDiffers));
   add_backup(3, "attested (2 of 3): other data on m2 (" + FormatId(follower) + ")");
   add_backup(2, "unattested");
-  EXPECT_FALSE(judge().Find(follower)->is_healthy());
+  EXPECT_FALSE(diagnose().Find(follower)->is_healthy());
   add_backup(3, "attested (2 of 3): other data on m1 (" + FormatId(leader) + ")");
   const auto leave_out = [](std::uint64_t id) {
     return "attested (2 of 3): the leader was not asked: m (" + FormatId(id) + ")";
   };
   add_backup(3, leave_out(leader));
-  EXPECT_TRUE(judge().Find(follower)->is_healthy());
-  EXPECT_FALSE(judge().Find(leader)->is_healthy());
-  // The role of a member today does not say whether a backup has asked it.
+  EXPECT_TRUE(diagnose().Find(follower)->is_healthy());
+  EXPECT_FALSE(diagnose().Find(leader)->is_healthy());
+  // A member's current role does not show whether an earlier backup compared its hash.
   add_backup(3, "attested (2 of 3): other data on m2 (" + FormatId(follower) + ")");
   add_backup(3, leave_out(follower));
-  EXPECT_FALSE(judge().Find(follower)->is_healthy());
-  EXPECT_TRUE(judge().Find(leader)->is_healthy());
+  EXPECT_FALSE(diagnose().Find(follower)->is_healthy());
+  EXPECT_TRUE(diagnose().Find(leader)->is_healthy());
 
   // Recorded votes survive the manifest and the summary cache, and the wording no longer matters.
   const auto add_votes = [&](const std::vector<snapshot::MemberVote>& votes) {
@@ -64,17 +64,17 @@ TEST(GatherEtcd, NamesAMemberThatHasDifferedUntilABackupComparesItAgain) {
     backups->backups.insert(backups->backups.begin(), backup::DecodeBriefs(cache).at(0));
   };
   add_votes({{leader, false}});
-  EXPECT_FALSE(judge().Find(follower)->is_healthy());
+  EXPECT_FALSE(diagnose().Find(follower)->is_healthy());
   add_votes({{follower, true}});
-  EXPECT_TRUE(judge().Find(follower)->is_healthy());
-  EXPECT_FALSE(judge().Find(leader)->is_healthy());
+  EXPECT_TRUE(diagnose().Find(follower)->is_healthy());
+  EXPECT_FALSE(diagnose().Find(leader)->is_healthy());
 
-  // A snapshot that the others have outvoted counts against its own side only.
+  // If the majority disagrees with a snapshot, only the members that match it are unhealthy.
   const std::uint64_t third = warden::testing::kMemberIds[3];
   add_votes({{leader, false}, {follower, true}, {third, false}});
   backups->backups.front().verification_level = 2;
-  EXPECT_FALSE(judge().Find(follower)->is_healthy());
-  EXPECT_TRUE(judge().Find(third)->is_healthy());
+  EXPECT_FALSE(diagnose().Find(follower)->is_healthy());
+  EXPECT_TRUE(diagnose().Find(third)->is_healthy());
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// An instance that took no part in a restore accepts it, and nothing else.
+// Tests that an instance accepts a restore that it took no part in, but still reports other losses.
 #include "exporter/backup/restore_record.h"
 
 #include <gtest/gtest.h>
@@ -163,7 +163,8 @@ TEST_F(RestoreRecordTest, CoversAPlanThatIsRunDaysLater) {
   EXPECT_FALSE(Pages(kRestored, 1000));
 }
 
-// Each instance imports the record of whatever it backs up, even if that is a stranger's restore.
+// Each instance imports the record of whatever it backs up, even if it is a foreign cluster's
+// restore.
 TEST_F(RestoreRecordTest, TheRestoreOfAnotherClusterDoesNotEndALoss) {
   ASSERT_TRUE(Pages(kOriginal, 1));
   clock_.Advance(Seconds(1));

@@ -1,4 +1,4 @@
-// Which changes of a cluster's history page, whatever the clock does.
+// Tests which changes to a cluster's history raise the data loss alert, even if the clock jumps.
 #include "exporter/backup/transitions.h"
 
 #include <fmt/core.h>
@@ -47,7 +47,7 @@ class WatchedDirectory {
     stop.request_stop();
     watch_->Start(stop.get_token());
   }
-  bool DaemonPages(ClusterData data) {
+  bool DaemonReportsLoss(ClusterData data) {
     const etcd::ClusterView view = Observe(data);
     watch_->Note(diagnosis::Diagnose({.view = view}), view);
     watch_->RunOnce({});
@@ -55,7 +55,7 @@ class WatchedDirectory {
         backup::SaveRevisionMark(files_, path_, {data.id, data.revision, clock_.Now()}).ok());
     return watch_->loss().has_value();
   }
-  bool StatusPages(ClusterData data) {
+  bool StatusReportsLoss(ClusterData data) {
     const etcd::ClusterView view = Observe(data);
     return FindLostData(files_, path_, diagnosis::Diagnose({.view = view}), view.started)
         ->has_value();
@@ -142,7 +142,7 @@ class RandomHistory {
  public:
   explicit RandomHistory(unsigned seed)
       : random_(seed), has_daemon_(seed % 2 == 0), directory_(fmt::format("seed{}", seed)) {
-    if (Below(2) == 1) data_.revision += 100;  // a reinstalled host first sees it empty
+    if (RandomBelow(2) == 1) data_.revision += 100;  // a reinstalled host first sees it empty
     directory_.TakeBackup(data_);
     if (has_daemon_) directory_.StartDaemon();
   }
@@ -150,32 +150,32 @@ class RandomHistory {
   void Step() {
     const bool needs_backup = Act();
     if (!has_daemon_) {
-      EXPECT_EQ(directory_.StatusPages(data_), is_lost_) << events_;
+      EXPECT_EQ(directory_.StatusReportsLoss(data_), is_lost_) << events_;
     }
     // A backup can see the change before the daemon does.
-    if (!has_daemon_ || needs_backup || Below(3) == 0) {
+    if (!has_daemon_ || needs_backup || RandomBelow(3) == 0) {
       directory_.TakeBackup(data_);
       events_ += " backup";
     }
     if (has_daemon_) {
-      EXPECT_EQ(directory_.DaemonPages(data_), is_lost_) << events_;
+      EXPECT_EQ(directory_.DaemonReportsLoss(data_), is_lost_) << events_;
     }
-    EXPECT_EQ(directory_.StatusPages(data_), is_lost_) << events_;
+    EXPECT_EQ(directory_.StatusReportsLoss(data_), is_lost_) << events_;
     EXPECT_EQ(directory_.IsRetentionPaused(), is_lost_) << events_;
     seen_.push_back(data_);
   }
 
  private:
-  int Below(std::size_t count) { return static_cast<int>(random_() % count); }
+  int RandomBelow(std::size_t count) { return static_cast<int>(random_() % count); }
   void Log(const char* event) {
     events_ += fmt::format("\n{} -> {:x} at {}", event, data_.id, data_.revision);
   }
 
   // Returns whether a backup must follow, because the earlier ones no longer count.
   bool Act() {
-    switch (Below(10)) {
+    switch (RandomBelow(10)) {
       case 0:
-        plans_.push_back({++last_id_, 2 + Below(300)});
+        plans_.push_back({++last_id_, 2 + RandomBelow(300)});
         directory_.RecordPlan(data_.id, plans_.back());
         Log("plan");
         return false;
@@ -187,10 +187,10 @@ class RandomHistory {
         Undo();
         return false;
       case 4:
-        GoBack({});
+        RollBack({});
         return false;
       case 5:
-        if (!seen_.empty()) GoBack(seen_[Below(seen_.size())]);
+        if (!seen_.empty()) RollBack(seen_[RandomBelow(seen_.size())]);
         return false;
       case 6:
         directory_.Adopt();
@@ -199,7 +199,7 @@ class RandomHistory {
         Log("adoption");
         return true;
       case 7:
-        directory_.clock().StepWall(std::chrono::hours(Below(2000) - 1000) + Milliseconds(1));
+        directory_.clock().StepWall(std::chrono::hours(RandomBelow(2000) - 1000) + Milliseconds(1));
         Log("clock step");
         return true;
       case 8:
@@ -207,7 +207,7 @@ class RandomHistory {
         Log("restart");
         return false;
       default:
-        data_.revision += 1 + Below(200);
+        data_.revision += 1 + RandomBelow(200);
         Log("writes");
         return false;
     }
@@ -215,9 +215,9 @@ class RandomHistory {
 
   void RunPlan() {
     if (plans_.empty()) return;
-    const auto plan = plans_.begin() + Below(plans_.size());
+    const auto plan = plans_.begin() + RandomBelow(plans_.size());
     if (is_lost_) replaced_.clear();
-    // Whether the undo of a repair pages depends on how far the damaged data had caught up.
+    // Whether undoing a repair raises the alert depends on how far the damaged data had caught up.
     if (!is_lost_ || data_.revision == 1) replaced_.push_back(data_);
     data_ = *plan;
     plans_.erase(plan);
@@ -234,7 +234,7 @@ class RandomHistory {
     Log("undo");
   }
 
-  void GoBack(ClusterData earlier) {
+  void RollBack(ClusterData earlier) {
     if (is_lost_ || (earlier.id == data_.id && earlier.revision >= data_.revision)) return;
     data_ = earlier;
     is_lost_ = true;
@@ -253,7 +253,7 @@ class RandomHistory {
   std::string events_;
 };
 
-TEST(Transitions, OnlyWhatNobodyAskedForPages) {
+TEST(Transitions, OnlyUnintendedChangesAreReportedAsLoss) {
   for (unsigned seed = 0; seed < 24 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     RandomHistory history(seed);
@@ -278,21 +278,21 @@ class TransitionsTest : public ::testing::Test {
 
 TEST_F(TransitionsTest, AnUndoBeforeTheUpgradeDoesNotPage) {
   RestoreWithEarlierVersion();
-  EXPECT_TRUE(directory_.StatusPages({})) << "a wipe still does";
-  EXPECT_FALSE(directory_.StatusPages(kOld));
+  EXPECT_TRUE(directory_.StatusReportsLoss({})) << "a wipe still does";
+  EXPECT_FALSE(directory_.StatusReportsLoss(kOld));
   directory_.StartDaemon();
-  EXPECT_FALSE(directory_.DaemonPages(kOld));
+  EXPECT_FALSE(directory_.DaemonReportsLoss(kOld));
   directory_.TakeBackup(kOld);
   EXPECT_FALSE(directory_.IsRetentionPaused());
-  EXPECT_TRUE(directory_.DaemonPages(kNew));
+  EXPECT_TRUE(directory_.DaemonReportsLoss(kNew));
 }
 
 TEST_F(TransitionsTest, ARollbackAfterTheUpgradePages) {
   RestoreWithEarlierVersion();
   directory_.TakeBackup(kNew);
-  EXPECT_TRUE(directory_.StatusPages(kOld));
+  EXPECT_TRUE(directory_.StatusReportsLoss(kOld));
   directory_.RecordUndo(kNew.id);
-  EXPECT_FALSE(directory_.StatusPages(kOld));
+  EXPECT_FALSE(directory_.StatusReportsLoss(kOld));
 }
 
 TEST_F(TransitionsTest, AnEarlierVersionsRestoreUnderTheSameIdDoesNotPage) {
@@ -301,8 +301,8 @@ TEST_F(TransitionsTest, AnEarlierVersionsRestoreUnderTheSameIdDoesNotPage) {
   directory_.RecordPlanAsEarlierVersion(kOld.id, {kOld.id, 100});
   directory_.StoreBackup({kOld.id, 110});
   directory_.TakeBackup({kOld.id, 120});
-  EXPECT_FALSE(directory_.StatusPages({kOld.id, 120}));
-  EXPECT_TRUE(directory_.StatusPages({kOld.id, 115}));
+  EXPECT_FALSE(directory_.StatusReportsLoss({kOld.id, 120}));
+  EXPECT_TRUE(directory_.StatusReportsLoss({kOld.id, 115}));
 }
 
 TEST_F(TransitionsTest, AnAdoptionWithAClockThatIsAheadExcusesNoLaterLoss) {
@@ -312,8 +312,8 @@ TEST_F(TransitionsTest, AnAdoptionWithAClockThatIsAheadExcusesNoLaterLoss) {
   directory_.clock().StepWall(-std::chrono::days(2));
   directory_.TakeBackup({kOld.id, 50});
   directory_.clock().Advance(std::chrono::days(3));
-  EXPECT_FALSE(directory_.StatusPages({kOld.id, 50}));
-  EXPECT_TRUE(directory_.StatusPages({kOld.id, 40}));
+  EXPECT_FALSE(directory_.StatusReportsLoss({kOld.id, 50}));
+  EXPECT_TRUE(directory_.StatusReportsLoss({kOld.id, 40}));
 }
 
 TEST_F(TransitionsTest, ALateRestoreAndItsUndoPauseThinning) {
