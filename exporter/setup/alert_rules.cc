@@ -70,7 +70,7 @@ bool FiresWithoutDaemon(std::string_view alert) {
          alert == "EtcdWardenAbsent" || alert == "EtcdNoLeader";
 }
 
-// Returns the URL of the daemon that most runbook links point to. A single link proves nothing,
+// Returns the URL of the daemon that most runbook links point to. A single link is not enough,
 // because it may come from an override.
 std::optional<std::string> FindLinkedDaemon(std::string_view rule_file) {
   constexpr std::string_view kKey = "runbook_url: ";

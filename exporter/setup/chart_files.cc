@@ -144,7 +144,7 @@ bool HasCredentials(const std::string& rclone_config) {
   return rclone_config.find("env_auth = true") == std::string::npos;
 }
 
-// The data of each Secret, by its name without the prefix. The cluster may already have the
+// Returns the data of each Secret, by its name without the prefix. The cluster may already have the
 // `earlier` ones, so their passwords are kept.
 Result<ParsedJson> MakeChartSecrets(const StorageAccess& access, const std::string& key_file,
                                     const ParsedJson& earlier) {
@@ -249,7 +249,7 @@ Status CheckKeepsCredentials(const StorageAccess& access, const ParsedJson& earl
       fmt::format("export them again. To switch to a cloud role, move {} away", kChartSecretsName)};
 }
 
-// The key file without its last key, for the Secret.
+// Returns the key file for the Secret, which omits the key for the control plane files.
 std::string ChooseSharedKeys(const Installation& plan, const std::optional<EarlierChart>& earlier) {
   // PlanCopies formats a new file unless the earlier one has the same destination.
   if (plan.key_file.empty()) return earlier->shared_keys;

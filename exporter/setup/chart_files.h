@@ -29,7 +29,7 @@ struct ChartOptions {
 };
 
 struct ChartFiles {
-  std::vector<NewFile> files;  // with `exists` and `differs`
+  std::vector<NewFile> files;  // `exists` and `differs` are set
   bool has_credentials = false;
   bool reuses_keys = false;
 };

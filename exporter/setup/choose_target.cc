@@ -120,7 +120,7 @@ class TargetChooser {
     if (etcd == nullptr && !target.is_named) AddLocalBackups(target.cluster);
     target.config_failure = found_.config.ok() ? found_.skipped_config : found_.config.status();
     Status unused = target.config_failure.ok() ? ignored : target.config_failure;
-    // Whoever bypasses the file with flags need not be allowed to read it.
+    // A user who bypasses the file with flags needs no permission to read it.
     const bool is_bypassed = ConfigFileFor(flags_, environment_).empty();
     if (is_bypassed && (target.config_failure.ok() || unused.Is(kAccessDenied))) unused = {};
     if (!unused.ok()) notes_.push_back(WarnOfUnusedConfig(unused));
@@ -260,7 +260,7 @@ class TargetChooser {
     return WithUser(std::move(target));
   }
 
-  // nullptr: use 127.0.0.1:2379. Whatever serves this address comes first.
+  // Returns nullptr to use 127.0.0.1:2379. Whatever serves that address takes precedence.
   Result<const EtcdCandidate*> ChooseEtcd() {
     std::vector<const EtcdCandidate*> usable;
     const auto add = [&](const EtcdCandidate& each) {
@@ -296,7 +296,7 @@ class TargetChooser {
     return etcd.workload && !endpoints.empty() && std::ranges::all_of(endpoints, is_inside);
   }
 
-  // nullptr: the members run on hosts.
+  // Returns nullptr if the members do not run in containers or pods.
   Result<const EtcdCandidate*> ChooseWorkload(const Target& target) {
     if (flags_.names_workload()) return FindNamedWorkload();
     const bool controls = flags_.scope.containers == ContainerUse::kControl;
@@ -389,7 +389,7 @@ class TargetChooser {
     return {};
   }
 
-  // Clusters with the same settings have the same id, so no later check can tell them apart.
+  // Clusters with the same settings have the same ID, so no later check can tell them apart.
   Status CheckConfigOwner(Target& target, const EtcdCandidate& named) {
     const std::vector<Endpoint> own = EndpointsOf(named);
     if (std::ranges::find_first_of(own, target.cluster.endpoints) != own.end()) return {};

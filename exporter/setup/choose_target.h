@@ -60,11 +60,12 @@ Choice ChooseTarget(const TargetFlags& flags, const TargetEnvironment& environme
 
 // Discovery uses these three rules to skip what cannot affect the choice.
 //
-// The configuration file that is in question; empty: none.
+// Returns the configuration file to consider, or an empty string.
 std::string ConfigFileFor(const TargetFlags& flags, const TargetEnvironment& environment);
-// The cluster to use from the installed file; empty: its only one. nullopt: a plaintext etcd at
-// 127.0.0.1:2379 outranks the file, because scripts rely on this default of etcdctl. A file that
-// cannot be loaded may describe that etcd, so it is never outranked.
+// Returns the name of the cluster to use from the installed file, or an empty string for its only
+// cluster. Returns nullopt if a plaintext etcd at 127.0.0.1:2379 outranks the file, because scripts
+// rely on this default of etcdctl. A file that cannot be loaded may describe that etcd, so it is
+// never outranked.
 std::optional<std::string> MatchInstalledConfig(const Candidates& candidates);
 // False if the host has at most a packaged etcd that has never run.
 bool HasLocalEtcd(const Candidates& candidates);

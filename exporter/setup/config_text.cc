@@ -7,20 +7,20 @@
 namespace warden::setup {
 namespace {
 
-// A text of JSON is a text of YAML, too.
-std::string Setting(std::size_t indent, const std::string& key, const Json& value) {
+// Values are written as JSON, which is also valid YAML.
+std::string FormatYamlSetting(std::size_t indent, const std::string& key, const Json& value) {
   return std::string(indent, ' ') + key + ": " + DumpJson(value) + "\n";
 }
 
 std::string FormatTls(const config::TlsConfig& tls) {
   std::string text;
   const auto add = [&text](const char* key, const std::filesystem::path& path) {
-    if (!path.empty()) text += Setting(6, key, std::filesystem::absolute(path).string());
+    if (!path.empty()) text += FormatYamlSetting(6, key, std::filesystem::absolute(path).string());
   };
   add("ca_file", tls.ca_file);
   add("cert_file", tls.cert_file);
   add("key_file", tls.key_file);
-  if (tls.insecure_skip_verify) text += Setting(6, "insecure_skip_verify", true);
+  if (tls.insecure_skip_verify) text += FormatYamlSetting(6, "insecure_skip_verify", true);
   return text.empty() ? text : "    tls:\n" + text;
 }
 
@@ -28,7 +28,7 @@ std::string FormatStorage(const config::StorageSettings& storage) {
   std::string text;
   for (const config::StorageKey& key : config::kStorageKeys) {
     const std::string& value = storage.*key.value;
-    if (!value.empty()) text += Setting(12, std::string(key.name), value);
+    if (!value.empty()) text += FormatYamlSetting(12, std::string(key.name), value);
   }
   return text.empty() ? text : "          storage:\n" + text;
 }
@@ -36,24 +36,26 @@ std::string FormatStorage(const config::StorageSettings& storage) {
 std::string FormatFilesSection(const config::FilesConfig& files) {
   std::string text =
       "      files:                      # see `etcd-warden help control-plane-files`\n";
-  text += Setting(8, "paths", std::vector<std::string>(files.paths.begin(), files.paths.end()));
-  if (!files.age_recipients.empty()) text += Setting(8, "age_recipients", files.age_recipients);
+  text += FormatYamlSetting(8, "paths",
+                            std::vector<std::string>(files.paths.begin(), files.paths.end()));
+  if (!files.age_recipients.empty())
+    text += FormatYamlSetting(8, "age_recipients", files.age_recipients);
   if (files.sealed_directory != config::FilesConfig().sealed_directory)
-    text += Setting(8, "sealed_directory", files.sealed_directory.string());
+    text += FormatYamlSetting(8, "sealed_directory", files.sealed_directory.string());
   return text;
 }
 
 std::string FormatDestination(const BackupChoices& backups) {
   std::string text = "      destinations:\n        - name: offsite\n";
-  text += Setting(10, "remote", backups.remote);
-  if (backups.has_rclone_config) text += Setting(10, "rclone_config", kRcloneConfigName);
+  text += FormatYamlSetting(10, "remote", backups.remote);
+  if (backups.has_rclone_config) text += FormatYamlSetting(10, "rclone_config", kRcloneConfigName);
   text += FormatStorage(backups.storage);
   if (!backups.age_recipients.empty())
-    text += Setting(10, "age_recipients", backups.age_recipients);
+    text += FormatYamlSetting(10, "age_recipients", backups.age_recipients);
   text += "          compression: zstd\n";
-  if (backups.is_put_only) return text + Setting(10, "put_only", true);
+  if (backups.is_put_only) return text + FormatYamlSetting(10, "put_only", true);
   if (const Result<ParsedJson> saved = ParseJson(backups.retention); saved.ok())
-    return saved->is_null() ? text : text + Setting(10, "retention", Json(*saved));
+    return saved->is_null() ? text : text + FormatYamlSetting(10, "retention", Json(*saved));
   return text +
          "          retention:\n"
          "            rules: [{keep_last: 24, daily: 30, monthly: 12}]\n"
@@ -63,7 +65,8 @@ std::string FormatDestination(const BackupChoices& backups) {
 }  // namespace
 
 std::string FormatExporterConfig(const config::ClusterConfig& cluster) {
-  std::string text = "clusters:\n" + Setting(2, "- name", cluster.name) + "    endpoints:\n";
+  std::string text =
+      "clusters:\n" + FormatYamlSetting(2, "- name", cluster.name) + "    endpoints:\n";
   for (const config::Endpoint& endpoint : cluster.endpoints) {
     text += "      - " + DumpJson(endpoint.url) + "\n";
   }
@@ -78,11 +81,11 @@ std::string FormatFullConfig(const config::ClusterConfig& cluster, const BackupC
       "# Relative paths are relative to this file.\n" +
       FormatExporterConfig(cluster);
   if (cluster.auth) {
-    text += "    auth:\n" + Setting(6, "username", cluster.auth->username) +
-            Setting(6, "password_file", kPasswordName);
+    text += "    auth:\n" + FormatYamlSetting(6, "username", cluster.auth->username) +
+            FormatYamlSetting(6, "password_file", kPasswordName);
   }
-  text += "    backup:\n" + Setting(6, "directory", backups.directory) +
-          Setting(6, "manifest_key_file", kManifestKeyName) +
+  text += "    backup:\n" + FormatYamlSetting(6, "directory", backups.directory) +
+          FormatYamlSetting(6, "manifest_key_file", kManifestKeyName) +
           "      schedules: [{every: 1h}]\n"
           "      archive: {keep_within: 24h} # point-in-time recovery window\n"
           "      retention:\n"
@@ -97,14 +100,14 @@ std::string FormatFullConfig(const config::ClusterConfig& cluster, const BackupC
   if (!backups.remote.empty()) text += FormatDestination(backups);
   if (backups.files) text += FormatFilesSection(*backups.files);
   text += "scrape:\n  message_labels: false           # keep long messages out of metric labels\n";
-  return text + "webhook:\n" + Setting(2, "bearer_token_file", kTokenName);
+  return text + "webhook:\n" + FormatYamlSetting(2, "bearer_token_file", kTokenName);
 }
 
 std::string FormatReaderConfig(const config::ClusterConfig& cluster, const std::string& key_file,
                                const BackupChoices& backups) {
   return FormatExporterConfig(cluster) + "    backup:\n" +
-         Setting(6, "directory", backups.directory) +
-         (key_file.empty() ? "" : Setting(6, "manifest_key_file", key_file)) +
+         FormatYamlSetting(6, "directory", backups.directory) +
+         (key_file.empty() ? "" : FormatYamlSetting(6, "manifest_key_file", key_file)) +
          "      archive: {}\n" + FormatDestination(backups);
 }
 

@@ -15,8 +15,8 @@ inline constexpr const char* kPasswordName = "etcd.password";
 inline constexpr const char* kRcloneConfigName = "rclone.conf";
 inline constexpr const char* kStorageCaName = "storage-ca.pem";
 
-// The configuration of an exporter without backups. It has the name, the endpoints and the TLS
-// files of the cluster, and finds the other members.
+// Returns a configuration for monitoring without backups. It has the cluster's name, endpoints and
+// TLS files, and enables member discovery.
 std::string FormatExporterConfig(const config::ClusterConfig& cluster);
 
 struct BackupChoices {
@@ -31,10 +31,11 @@ struct BackupChoices {
   std::optional<config::FilesConfig> files = {};
 };
 
-// The same with hourly backups, the archive, retention, drills and the webhook.
+// Returns the same configuration with hourly backups, the archive, retention, drills and the
+// webhook.
 std::string FormatFullConfig(const config::ClusterConfig& cluster, const BackupChoices& backups);
 
-// A configuration that only reads the backups at the destination. `key_file` may be empty.
+// Returns a configuration that only reads the backups at the destination. `key_file` may be empty.
 std::string FormatReaderConfig(const config::ClusterConfig& cluster, const std::string& key_file,
                                const BackupChoices& backups);
 

@@ -31,7 +31,7 @@ using Path = Files::Path;
 // A whole trust store would make the key file too large for a password manager.
 constexpr std::size_t kEmbeddedCaBytesMax = std::size_t{16} << 10;
 
-// The sandbox of the service hides these directories.
+// The service's sandbox hides these directories.
 bool IsHiddenFromService(const Path& path) {
   return std::ranges::any_of(std::array{"/home", "/root", "/tmp", "/var/tmp", "/run/user"},
                              [&](const char* top) { return datadir::IsWithin(path, top); });
@@ -73,7 +73,7 @@ Result<std::string> PlanDirectory(Files& files, const InitOptions& options, Inst
   return directory.string();
 }
 
-// After a failure, `init` runs again, and the files of the first run must keep their meaning.
+// Reuses the keys of a failed `init`, so that the files from that run stay valid.
 Result<KeyFile> FindKeys(Files& files, const InitOptions& options, const Path& directory) {
   if (!options.key_file.empty()) return KeyFile::Read(options.key_file);
   for (const char* name : {kKeyFileName, kManifestKeyName}) {
@@ -84,11 +84,12 @@ Result<KeyFile> FindKeys(Files& files, const InitOptions& options, const Path& d
   return KeyFile{.manifest_keys = {key}};
 }
 
-Status CheckOpens(const InitOptions& options, const std::vector<std::string>& recipients) {
+Status CheckKeyFileDecrypts(const InitOptions& options,
+                            const std::vector<std::string>& recipients) {
   const Deadline deadline{.at = SystemClock().Steady() + Seconds(60), .stop = {}};
-  WARDEN_ASSIGN_OR_RETURN(const bool opens,
+  WARDEN_ASSIGN_OR_RETURN(const bool decrypts,
                           offsite::CanOpen(options.key_file, recipients, deadline));
-  if (opens) return {};
+  if (decrypts) return {};
   return {
       Code::kInvalidArgument,
       options.key_file.string() + " cannot decrypt the copies, which are encrypted for " +
@@ -110,7 +111,8 @@ Status ChooseRecipients(const InitOptions& options, bool has_file, KeyFile& keys
   }
   if (keys.age_identity.empty()) return {};
   if (!options.encrypts && !choices.age_recipients.empty())
-    return options.age_recipients.empty() ? CheckOpens(options, choices.age_recipients) : Status();
+    return options.age_recipients.empty() ? CheckKeyFileDecrypts(options, choices.age_recipients)
+                                          : Status();
   if (!keys.other_identities.empty()) {
     if (!choices.age_recipients.empty()) return {};
     return {Code::kInvalidArgument,
@@ -137,32 +139,32 @@ std::string FormatAwsVariables(const config::StorageSettings& storage) {
 std::string FormatKeyFile(const InitOptions& options, KeyFile keys, const BackupChoices& choices) {
   offsite::PortableStorage storage = options.access.storage;
   std::string variables;
-  std::vector<std::string> remarks;
+  std::vector<std::string> notes;
   if (config::SchemeOf(choices.remote) == config::StorageScheme::kS3)
     variables = FormatAwsVariables(storage.settings);
   if (!FitsInKeyFile(storage)) {
     storage.ca_pem.clear();
-    remarks.push_back(std::string("For a private CA, set SSL_CERT_FILE to your copy of ") +
-                      kStorageCaName + ".");
+    notes.push_back(std::string("For a private CA, set SSL_CERT_FILE to your copy of ") +
+                    kStorageCaName + ".");
   }
   keys.destination = choices.remote;
   keys.SetStorage(choices.remote, storage);
   if (offsite::IsUrl(choices.remote) && !options.access.has_other_options) {
-    remarks.emplace_back("The command needs credentials that can read the bucket.");
+    notes.emplace_back("The command needs credentials that can read the bucket.");
   } else if (IsRemote(choices.remote)) {
-    remarks.push_back("The command needs the remote " + offsite::RemoteName(choices.remote) +
-                      " in the rclone configuration.");
+    notes.push_back("The command needs the remote " + offsite::RemoteName(choices.remote) +
+                    " in the rclone configuration.");
   }
   if (keys.age_identity.empty() && !choices.age_recipients.empty())
-    remarks.emplace_back("Add a second --key-file with your age private key, or add it below.");
-  remarks.emplace_back("`etcd-warden help lost-backup-host` describes the remaining steps.");
-  remarks.emplace_back(
+    notes.emplace_back("Add a second --key-file with your age private key, or add it below.");
+  notes.emplace_back("`etcd-warden help lost-backup-host` describes the remaining steps.");
+  notes.emplace_back(
       "If the control plane's files were backed up, the command also rebuilds empty kubeadm "
       "nodes.");
-  remarks.emplace_back("`etcd-warden help lost-control-plane` describes how to prepare them.");
+  notes.emplace_back("`etcd-warden help lost-control-plane` describes how to prepare them.");
   return keys.Format(options.cluster.name,
                      variables + "etcd-warden recover --destination " + ShellWord(choices.remote),
-                     remarks);
+                     notes);
 }
 
 // Whether a recovery with this key file would reach the destination the way the service does.
@@ -190,8 +192,8 @@ struct PlannedDestination {
   config::DestinationConfig config;
 };
 
-Result<PlannedDestination> OpenPlanned(Files& files, const InitOptions& options,
-                                       const std::string& remote) {
+Result<PlannedDestination> OpenPlannedDestination(Files& files, const InitOptions& options,
+                                                  const std::string& remote) {
   PlannedDestination planned;
   WARDEN_ASSIGN_OR_RETURN(planned.scratch, TemporaryDirectory::Create(files, ScratchDirectory()));
   planned.config.name = kDestinationName;
@@ -206,17 +208,18 @@ Result<PlannedDestination> OpenPlanned(Files& files, const InitOptions& options,
   return planned;
 }
 
-// A cluster id does not tell two installations apart, because one template gives one id.
-Status CheckIsSameInstallation(const offsite::Destination& there, const InitOptions& options,
+// The cluster ID does not identify an installation, because clusters that are built from the same
+// template have the same ID.
+Status CheckIsSameInstallation(const offsite::Destination& remote_store, const InitOptions& options,
                                bool has_key_file) {
-  const std::string& remote = there.config().remote;
-  if (options.adopts && !there.can_read() && !options.replaces) {
+  const std::string& remote = remote_store.config().remote;
+  if (options.adopts && !remote_store.can_read() && !options.replaces) {
     return {Code::kInvalidArgument,
             "the credentials cannot read " + remote + ", so its owner is unknown",
             "add --replaces with the lost cluster's ID, as printed by `recover`"};
   }
-  const std::vector<offsite::ClusterIds> clusters = there.records().ListClusters();
-  const offsite::Description* owner = there.records().FindDescription(
+  const std::vector<offsite::ClusterIds> clusters = remote_store.records().ListClusters();
+  const offsite::Description* owner = remote_store.records().FindDescription(
       options.adopts && clusters.size() == 1 ? clusters.front()
                                              : offsite::ClusterIds{options.cluster_id.value_or(0)});
   if (owner == nullptr) return {};
@@ -278,7 +281,8 @@ Status ReadEarlierSettings(Files& files, InitOptions& options, const Deadline& d
   if (!IsRemote(remote)) {
     WARDEN_ASSIGN_OR_RETURN(remote, DirectoryOfCopies(files, options));
   }
-  WARDEN_ASSIGN_OR_RETURN(const PlannedDestination planned, OpenPlanned(files, options, remote));
+  WARDEN_ASSIGN_OR_RETURN(const PlannedDestination planned,
+                          OpenPlannedDestination(files, options, remote));
   const Result<offsite::SavedSettings> saved =
       ReadDestinationSettings({.place = remote,
                                .key_file = options.key_file,
@@ -301,7 +305,8 @@ Status ReadEarlierSettings(Files& files, InitOptions& options, const Deadline& d
         "if the credentials are write-only, add --put-only, and --endpoints unless a member runs "
         "here");
   }
-  // The same keys can serve a new destination, and credentials that only write cannot tell.
+  // Neither is an error: keys can be reused at a new destination, and credentials can be
+  // write-only.
   return failure.code() == Code::kNotFound || failure.code() == Code::kPermissionDenied ? Status()
                                                                                         : failure;
 }
@@ -338,8 +343,8 @@ Result<BackupChoices> PlanCopies(Files& files, const InitOptions& options, Insta
       {directory / kManifestKeyName, Join(keys.manifest_keys, "\n") + "\n",
        options.key_file.empty() ? NewFile::Kind::kSecret : NewFile::Kind::kPrivate});
   if (choices.remote.empty()) return choices;
-  WARDEN_ASSIGN_OR_RETURN(const bool is_left, Exists(files, directory / kKeyFileName));
-  const bool has_file = !options.key_file.empty() || is_left;
+  WARDEN_ASSIGN_OR_RETURN(const bool has_leftover_key, Exists(files, directory / kKeyFileName));
+  const bool has_file = !options.key_file.empty() || has_leftover_key;
   WARDEN_RETURN_IF_ERROR(ChooseRecipients(options, has_file, keys, choices));
   if (options.saved && options.saved->is_encrypted && choices.age_recipients.empty()) {
     return Status(
@@ -358,7 +363,7 @@ Result<BackupChoices> PlanCopies(Files& files, const InitOptions& options, Insta
     plan.needed_with_key.emplace_back("your age private key");
   if (!FitsInKeyFile(access.storage))
     plan.needed_with_key.push_back("a copy of " + (directory / kStorageCaName).string());
-  // A remote of the type crypt has its password there.
+  // For example, an rclone crypt remote keeps its password in that file.
   if (access.has_other_options)
     plan.needed_with_key.push_back("a copy of " + (directory / kRcloneConfigName).string());
   plan.files.push_back(
@@ -379,28 +384,31 @@ Status CheckDestinationOwner(Files& files, const InitOptions& options, const Ins
   }
   if (plan.remote.empty() || !options.cluster_id) return {};
   WARDEN_ASSIGN_OR_RETURN(const PlannedDestination planned,
-                          OpenPlanned(files, options, plan.remote));
+                          OpenPlannedDestination(files, options, plan.remote));
   const Path key_file = planned.scratch->path() / kManifestKeyName;
   for (const NewFile& file : plan.files) {
     if (file.path.filename() != kManifestKeyName) continue;
     WARDEN_RETURN_IF_ERROR(WriteAtomically(files, key_file, file.content));
   }
-  offsite::Destination there(
+  offsite::Destination remote_store(
       {.cluster = options.cluster.name, .directory = plan.catalogue, .manifest_key_file = key_file},
       planned.config, files);
-  if (!there.Look(deadline).ok()) return {};  // the checks after the installation report this
+  if (!remote_store.Look(deadline).ok())
+    return {};  // the checks after the installation report this
   if (!options.adopts) {
-    const Status owned = there.CheckOwner(*options.cluster_id, deadline);
-    const bool has_own_id = there.records().FindDescription({*options.cluster_id}) != nullptr;
+    const Status owned = remote_store.CheckOwner(*options.cluster_id, deadline);
+    const bool has_own_id =
+        remote_store.records().FindDescription({*options.cluster_id}) != nullptr;
     if (owned.code() == Code::kFailedPrecondition && !has_own_id) {
       return owned.WithRemedy(
           "give each cluster its own directory or bucket. If this cluster has replaced the owner, "
           "add --adopt, and --key-file with the keys of the owner");
     }
   }
-  WARDEN_ASSIGN_OR_RETURN(const bool is_left,
+  WARDEN_ASSIGN_OR_RETURN(const bool has_leftover_key,
                           Exists(files, plan.config_file.parent_path() / kKeyFileName));
-  return CheckIsSameInstallation(there, options, !options.key_file.empty() || is_left);
+  return CheckIsSameInstallation(remote_store, options,
+                                 !options.key_file.empty() || has_leftover_key);
 }
 
 Result<offsite::RecoveryKit> ReadRecoveryKit(const InitOptions& options, const Installation& plan) {
@@ -425,11 +433,12 @@ Status AdoptDestination(Files& files, const InitOptions& options, const Installa
   WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config::Load(plan.config_file));
   const config::ClusterConfig& cluster = config->clusters.front();
   for (const config::DestinationConfig& destination : cluster.backup.value().destinations) {
-    offsite::Destination there(offsite::CopySourceOf(cluster), destination, files);
-    WARDEN_RETURN_IF_ERROR(there.Look(deadline));
-    WARDEN_RETURN_IF_ERROR(options.replaces && !there.can_read()
-                               ? there.Replace(*options.cluster_id, *options.replaces, deadline)
-                               : there.Adopt(*options.cluster_id, 0, deadline));
+    offsite::Destination remote_store(offsite::CopySourceOf(cluster), destination, files);
+    WARDEN_RETURN_IF_ERROR(remote_store.Look(deadline));
+    WARDEN_RETURN_IF_ERROR(
+        options.replaces && !remote_store.can_read()
+            ? remote_store.Replace(*options.cluster_id, *options.replaces, deadline)
+            : remote_store.Adopt(*options.cluster_id, 0, deadline));
   }
   return {};
 }

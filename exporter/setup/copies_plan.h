@@ -1,5 +1,5 @@
-// Plans the part of an installation that concerns the copies: the destination, its keys, and the
-// settings that an earlier installation has left there.
+// Plans the off-site part of an installation: the destination, its keys, and the settings that an
+// earlier installation has left there.
 #pragma once
 
 #include "exporter/setup/config_text.h"
@@ -14,17 +14,18 @@ Status ResolveDestination(Files& files, const std::vector<std::string>& settings
 // With a key file, reads the settings at the destination into `options.saved`. Changes nothing.
 Status ReadEarlierSettings(Files& files, InitOptions& options, const Deadline& deadline);
 
-// Adds the manifest key, the file to keep, the settings of rclone and the directory for the copies
-// to the plan. Returns the choices without the backup directory.
+// Adds the manifest key, the recovery key file, the rclone configuration and the destination
+// directory to the plan. Returns the choices without the backup directory.
 Result<BackupChoices> PlanCopies(Files& files, const InitOptions& options, Installation& plan);
 
-// kFailedPrecondition: the destination belongs to another cluster. A destination that cannot be
-// read is not an error here, because `doctor` explains it.
+// Returns kFailedPrecondition if the destination belongs to another cluster. A destination that
+// cannot be read is not an error here, because `doctor` explains it.
 Status CheckDestinationOwner(Files& files, const InitOptions& options, const Installation& plan,
                              const Deadline& deadline);
-// After the installation: reads the key file back, to test the destination with it.
+// Reads the key file back after the installation, so that the destination can be tested with it.
 Result<offsite::RecoveryKit> ReadRecoveryKit(const InitOptions& options, const Installation& plan);
-// After the installation: records at the destination that the cluster has replaced its owner.
+// Records at the destination that this cluster has replaced the one that owned it. Call it after
+// the installation.
 Status AdoptDestination(Files& files, const InitOptions& options, const Installation& plan,
                         const Deadline& deadline);
 

@@ -21,37 +21,38 @@ namespace {
 
 using backup::ManifestProof;
 
-// The settings, and what proves them.
-struct PlaceFacts {
+// The saved settings, and the result of verifying their signature.
+struct DestinationFacts {
   offsite::SavedSettings settings;
   ManifestProof proof = ManifestProof::kNoKey;
   bool is_signed = false;
 };
 
-Status ExplainEmptyPlace(const config::DestinationConfig& destination, const Deadline& deadline) {
-  std::vector<std::string> below;
+Status ExplainEmptyDestination(const config::DestinationConfig& destination,
+                               const Deadline& deadline) {
+  std::vector<std::string> subdirectories;
   if (const auto entries = offsite::MakeRclone(destination).ListWithDirectories(deadline);
       entries.ok()) {
     for (const offsite::RemoteFile& entry : *entries) {
-      if (entry.is_directory && below.size() < 5)
-        below.push_back(offsite::AsDirectory(destination.remote) + entry.name);
+      if (entry.is_directory && subdirectories.size() < 5)
+        subdirectories.push_back(offsite::AsDirectory(destination.remote) + entry.name);
     }
   }
   return {Code::kNotFound, destination.remote + " has no etcd-warden backups",
-          (below.empty() ? "check the path against the one in recovery.key"
-                         : "give one of its directories: " + Join(below, ", "))};
+          (subdirectories.empty() ? "check the path against the one in recovery.key"
+                                  : "give one of its directories: " + Join(subdirectories, ", "))};
 }
 
-Result<PlaceFacts> ReadNewestCopy(const config::DestinationConfig& destination,
-                                  const DigestKeys& keys, const Deadline& deadline) {
-  WARDEN_ASSIGN_OR_RETURN(const offsite::CopiesThere there,
+Result<DestinationFacts> ReadNewestCopy(const config::DestinationConfig& destination,
+                                        const DigestKeys& keys, const Deadline& deadline) {
+  WARDEN_ASSIGN_OR_RETURN(const offsite::CopiesThere copies,
                           offsite::AskForCopies(destination, deadline));
-  if (!there.newest) return ExplainEmptyPlace(destination, deadline);
-  const backup::Manifest& copy = there.newest->manifest;
-  PlaceFacts facts{
-      .settings = {.cluster_name = copy.cluster_name, .is_encrypted = there.newest->is_encrypted()},
-      .proof = backup::Prove(there.newest->text, keys),
-      .is_signed = !copy.keyed_digest.empty()};
+  if (!copies.newest) return ExplainEmptyDestination(destination, deadline);
+  const backup::Manifest& copy = copies.newest->manifest;
+  DestinationFacts facts{.settings = {.cluster_name = copy.cluster_name,
+                                      .is_encrypted = copies.newest->is_encrypted()},
+                         .proof = backup::Prove(copies.newest->text, keys),
+                         .is_signed = !copy.keyed_digest.empty()};
   for (const etcd::Member& member : copy.members) {
     if (!member.client_urls.empty()) facts.settings.endpoints.push_back(member.client_urls.front());
   }
@@ -59,8 +60,8 @@ Result<PlaceFacts> ReadNewestCopy(const config::DestinationConfig& destination,
   return facts;
 }
 
-Status CheckKey(const PlaceFacts& facts, const DestinationOptions& options,
-                const std::string& remote) {
+Status CheckSignature(const DestinationFacts& facts, const DestinationOptions& options,
+                      const std::string& remote) {
   const std::string without_key =
       facts.settings.is_encrypted
           ? "If you have only the age private key, pass that as --key-file and add --unproven"
@@ -121,24 +122,24 @@ Result<offsite::SavedSettings> ReadDestinationSettings(const DestinationOptions&
                   "install it");
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys,
                           DigestKeys::Read(options.key_file).WithContext("--key-file"));
-  offsite::Destination there({.cluster = options.cluster,
-                              .directory = options.directory,
-                              .manifest_key_file = options.key_file},
-                             destination, files);
-  WARDEN_RETURN_IF_ERROR(there.Look(deadline));
-  WARDEN_ASSIGN_OR_RETURN(const offsite::ClusterIds strangers, there.FindStrangers());
+  offsite::Destination remote_store({.cluster = options.cluster,
+                                     .directory = options.directory,
+                                     .manifest_key_file = options.key_file},
+                                    destination, files);
+  WARDEN_RETURN_IF_ERROR(remote_store.Look(deadline));
+  WARDEN_ASSIGN_OR_RETURN(const offsite::ClusterIds foreign_ids, remote_store.FindStrangers());
   offsite::ClusterIds own;
-  for (const offsite::ClusterIds& cluster : there.records().ListClusters()) {
-    if (!offsite::ShareAnId(cluster, strangers)) own.insert(cluster.begin(), cluster.end());
+  for (const offsite::ClusterIds& cluster : remote_store.records().ListClusters()) {
+    if (!offsite::ShareAnId(cluster, foreign_ids)) own.insert(cluster.begin(), cluster.end());
   }
-  PlaceFacts facts;
-  if (const offsite::Description* found = there.records().FindDescription(own)) {
+  DestinationFacts facts;
+  if (const offsite::Description* found = remote_store.records().FindDescription(own)) {
     facts = {found->settings, found->proof, found->is_signed};
   } else {
     WARDEN_ASSIGN_OR_RETURN(facts, ReadNewestCopy(destination, keys, deadline));
   }
-  WARDEN_RETURN_IF_ERROR(CheckKey(facts, options, remote));
-  const auto& all = there.records().descriptions;
+  WARDEN_RETURN_IF_ERROR(CheckSignature(facts, options, remote));
+  const auto& all = remote_store.records().descriptions;
   const auto newest = std::find_if(all.rbegin(), all.rend(), [&](const offsite::Description& each) {
     return offsite::ShareAnId(each.Ids(), own);
   });

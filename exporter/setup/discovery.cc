@@ -121,7 +121,7 @@ class Discovery {
     if (installed.ok()) installed_ = *std::move(installed);
     for (auto& access : machine::FindClientAccess(env_.files, installed_, HostName()))
       found_.local.push_back(MakeCandidate(std::move(access)));
-    // A member that has lost its data still has settings, unlike the unused unit of a package.
+    // A member that has lost its data still has settings, unlike an unused packaged unit.
     const auto is_in_use = [&](const InstalledEtcd& each) {
       const bool is_configured = !each.peer_urls.empty() || !each.client_urls.empty();
       return !each.is_process && (is_configured || !each.unknown.empty() || HasLocalEtcd(found_));
@@ -138,7 +138,7 @@ class Discovery {
   }
 
   etcd::ClusterView Observe(const config::ClusterConfig& config) const {
-    const NoSignals for_threads;  // the command decides later who takes its signals
+    const NoSignals for_threads;  // the command picks its signal thread later
     const auto cluster = etcd::MakeCluster(etcd::OptionsOf(config), env_.clock);
     return cluster->Observe(env_.After(kProbeTime))->Wait();
   }
@@ -155,7 +155,7 @@ class Discovery {
     }
   }
 
-  // nullopt: the member may be running, or is not set up for a cluster.
+  // Returns nullopt if the member may be running, or is not set up for a cluster.
   std::optional<std::vector<config::Endpoint>> FindPeers(const machine::ClientAccess& own) const {
     const auto etcd = std::ranges::find(installed_, own.source, &InstalledEtcd::source);
     if (etcd == installed_.end() || etcd->peer_urls.empty()) return std::nullopt;

@@ -1,4 +1,4 @@
-// The systemd unit that runs `files seal` whenever the daemon runs.
+// Plans the systemd unit that runs `files seal` whenever the daemon runs.
 #pragma once
 
 #include <vector>

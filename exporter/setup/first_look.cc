@@ -11,14 +11,14 @@
 namespace warden::setup {
 namespace {
 
-constexpr Seconds kLookTimeout{10};
+constexpr Seconds kClusterQueryTimeout{10};
 
 // Replaces the endpoints by those of all members, so that the daemon also works while this member
 // is down. The endpoints stay if the advertised URLs do not work.
 Status UseAllMembers(config::ClusterConfig& cluster, const Env& env) {
-  const auto list = [&](const config::ClusterConfig& asked) {
-    return etcd::ListMembers(*etcd::MakeCluster(etcd::OptionsOf(asked), env.clock),
-                             env.After(kLookTimeout));
+  const auto list = [&](const config::ClusterConfig& queried) {
+    return etcd::ListMembers(*etcd::MakeCluster(etcd::OptionsOf(queried), env.clock),
+                             env.After(kClusterQueryTimeout));
   };
   WARDEN_ASSIGN_OR_RETURN(const etcd::MemberList members, list(cluster));
   config::ClusterConfig all = cluster;
@@ -41,7 +41,7 @@ Status UseAllMembers(config::ClusterConfig& cluster, const Env& env) {
 
 Status LookAtCluster(config::ClusterConfig cluster, bool is_named, InitOptions& options,
                      const Env& env) {
-  // On a new machine, only the destination knows where the cluster is.
+  // On a new host, only the destination knows where the cluster is.
   if (options.saved && !is_named) {
     config::ClusterConfig saved = ClusterOf(*options.saved);
     saved.auth = cluster.auth;
@@ -51,7 +51,8 @@ Status LookAtCluster(config::ClusterConfig cluster, bool is_named, InitOptions& 
   cluster.name =
       options.is_named || !options.saved ? options.cluster.name : options.saved->cluster_name;
   const auto connection = etcd::MakeCluster(etcd::OptionsOf(cluster), env.clock);
-  options.cluster_id = etcd::MainClusterId(connection->Observe(env.After(kLookTimeout))->Wait());
+  options.cluster_id =
+      etcd::MainClusterId(connection->Observe(env.After(kClusterQueryTimeout))->Wait());
   options.cluster = std::move(cluster);
   return {};
 }

@@ -1,4 +1,4 @@
-// Asks the cluster for what `init` writes into the configuration: its endpoints and its id.
+// Queries the cluster for the endpoints and the cluster ID that `init` needs.
 #pragma once
 
 #include "exporter/base/env.h"
@@ -7,8 +7,9 @@
 
 namespace warden::setup {
 
-// Sets the cluster of `options` and its id. Unless the operator has named `cluster`, the endpoints
-// that a destination has saved come first. Fails if no member sends the member list.
+// Sets `options.cluster` and `options.cluster_id`. The endpoints saved at the destination take
+// precedence, unless `is_named` says that the operator specified `cluster`. Fails if no member
+// returns the member list.
 Status LookAtCluster(config::ClusterConfig cluster, bool is_named, InitOptions& options,
                      const Env& env);
 

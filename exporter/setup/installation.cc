@@ -66,7 +66,7 @@ Status WriteNewFile(Files& files, const NewFile& file, const std::optional<FileO
   return files.SyncDirectory(file.path.parent_path());
 }
 
-// A file or a directory that existed before can be closed to the service.
+// The service may lack access to a file or directory that already existed.
 Status CheckServiceReads(Files& files, const Installation& installation, const FileOwner& service) {
   WARDEN_ASSIGN_OR_RETURN(const auto scratch,
                           TemporaryDirectory::Create(files, ScratchDirectory()));
@@ -156,7 +156,7 @@ Status Uninstall(Files& files, const Installation& installation,
     if (*path == SampleOf(installation)) {
       removed = files.RenameNew(*path, installation.config_file);
     } else {
-      // A directory into which somebody has put files stays.
+      // A directory is kept if someone else has added files to it.
       removed =
           entry.ok() && entry->is_directory ? files.RemoveDirectory(*path) : files.Remove(*path);
     }

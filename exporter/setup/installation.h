@@ -17,21 +17,21 @@ inline constexpr const char* kServiceUser = "etcd-warden";
 
 struct InitOptions {
   config::ClusterConfig cluster;
-  Files::Path directory = {};    // has everything; empty: the directories of the system
-  std::string destination = {};  // a directory or a remote of rclone; empty: none
+  Files::Path directory = {};    // holds all files; empty: use the system directories
+  std::string destination = {};  // a directory or an rclone remote; empty: none
   Files::Path rclone_config = {};
   std::vector<std::string> age_recipients = {};
   std::string listen_address = {};
-  bool encrypts = false;  // with a key of the key file
+  bool encrypts = false;  // encrypt the copies with the key file's age key
   bool is_put_only = false;
   bool adopts = false;        // the cluster has replaced the owner of the destination
-  Files::Path key_file = {};  // of an earlier installation; empty: new keys are made
-  std::optional<offsite::SavedSettings> saved = {};  // of this installation
+  Files::Path key_file = {};  // from an earlier installation; empty: generate new keys
+  std::optional<offsite::SavedSettings> saved = {};  // as read from the destination
   std::optional<std::uint64_t> cluster_id = {};
-  bool is_named = false;                          // by a flag
-  std::optional<std::uint64_t> replaces = {};     // the id of the owner, for `adopts`
+  bool is_named = false;                          // a flag gave the cluster's name
+  std::optional<std::uint64_t> replaces = {};     // the previous owner's cluster ID, for `adopts`
   StorageAccess access = {};                      // set by ResolveDestination
-  std::optional<config::FilesConfig> files = {};  // without recipients: those of the destination
+  std::optional<config::FilesConfig> files = {};  // recipients default to the destination's
 };
 
 struct NewFile {
@@ -39,7 +39,7 @@ struct NewFile {
     kPublic,
     kProgram,
     kPrivate,  // only root and the service can read it
-    kSecret,   // the same, and an existing file is as good as a new one
+    kSecret,   // like kPrivate, but an existing file may have any content
     kKept,     // an existing file stays, and the service cannot read it
   };
   Files::Path path;
@@ -51,7 +51,7 @@ struct NewFile {
 
 struct Installation {
   Files::Path config_file;
-  bool replaces_sample = false;  // the unchanged file of the package is renamed
+  bool replaces_sample = false;  // the package's unchanged sample is renamed
   bool has_service = false;      // systemd runs the daemon, as kServiceUser
   std::vector<Files::Path> data_directories = {};
   std::vector<NewFile> files = {};  // the configuration is the last one
@@ -61,14 +61,15 @@ struct Installation {
   std::vector<std::string> needed_with_key = {};  // a recovery also needs these
 };
 
-// kAlreadyExists: there is a configuration in the directory of the options.
+// Returns kAlreadyExists if the target directory already has a configuration.
 Status CheckIsNew(Files& files, const InitOptions& options);
 
-// Changes nothing. kAlreadyExists: there is a configuration. kInvalidArgument is about the options.
+// Changes nothing. Returns kAlreadyExists if there is a configuration, and kInvalidArgument for
+// invalid options.
 Result<Installation> PlanInstallation(Files& files, const InitOptions& options);
 
-// Adds the user, makes the directories, writes the files, and checks that the service can read
-// them. Adds each new path to `made`, also if it fails. Can run again after it was killed.
+// Adds the user, creates the directories, writes the files, and checks that the service can read
+// them. Adds each new path to `created`, even on failure. Can run again after it was killed.
 Status Install(Files& files, const Installation& installation, const std::stop_token& stop,
                std::vector<Files::Path>& made);
 
@@ -81,7 +82,7 @@ Result<bool> RestartRunningService(const Installation& installation, const std::
 Status UpdateService(Files& files, const std::vector<NewFile>& drop_ins,
                      const std::stop_token& stop);
 
-// Removes what Install has made, except the user, and puts the sample of a package back.
+// Removes what Install has created, except the user, and restores the package's sample.
 Status Uninstall(Files& files, const Installation& installation,
                  const std::vector<Files::Path>& made, const std::stop_token& stop);
 

@@ -68,10 +68,10 @@ Status CheckIsNew(Files& files, Installation& plan) {
                  "elsewhere with --directory")};
 }
 
-void NoteExisting(Files& files, NewFile& file) {
+void CompareWithExistingFile(Files& files, NewFile& file) {
   const Result<std::string> old = files.ReadAll(file.path, file.content.size() + kTextBytesMax);
   file.exists = old.status().code() != Code::kNotFound;
-  // The file of a package has comments before the same content.
+  // A packaged file has comments before the same content.
   file.differs =
       file.exists && file.kind != Kind::kSecret && !(old.ok() && old->ends_with(file.content));
 }
@@ -110,7 +110,7 @@ Result<Installation> PlanInstallation(Files& files, const InitOptions& options) 
   WARDEN_RETURN_IF_ERROR(PlanSecrets(options, plan));
   WARDEN_RETURN_IF_ERROR(PlanMonitoring(options, plan));
   if (plan.has_service) WARDEN_RETURN_IF_ERROR(PlanService(files, options, plan));
-  for (NewFile& file : plan.files) NoteExisting(files, file);
+  for (NewFile& file : plan.files) CompareWithExistingFile(files, file);
   plan.files.push_back({plan.config_file, config, Kind::kPrivate});
   return plan;
 }

@@ -167,13 +167,13 @@ void KeyFile::SetStorage(const std::string& remote, const offsite::PortableStora
 }
 
 std::string KeyFile::Format(const std::string& name, const std::string& command,
-                            const std::vector<std::string>& remarks) const {
+                            const std::vector<std::string>& notes) const {
   std::string text =
       fmt::format("{}{}{} and store it off-site.\n", kBeforeCluster, name, kAfterCluster);
   if (!destination.empty()) text += FormatDestinationField(destination);
   text += "# If the cluster and the etcd-warden host are lost, run:\n";
   text += fmt::format("#\n#   {} --key-file {}\n#\n", command, kKeyFileName);
-  for (const std::string& remark : remarks) text += "# " + remark + "\n";
+  for (const std::string& note : notes) text += "# " + note + "\n";
   if (!storage.empty()) text += std::string(kStorageLabel) + " " + storage + "\n";
   for (const std::string& key : manifest_keys) text += std::string(kKeyLabel) + " " + key + "\n";
   if (!age_identity.empty()) text += age_identity + "\n";

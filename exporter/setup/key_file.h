@@ -1,6 +1,6 @@
-// The one file that an operator keeps in a safe place. It has the keys that prove backups, the
-// age private key, the storage settings and the recovery command. age accepts it as an identity
-// file.
+// Reads and writes recovery.key, the one file that an operator must keep safe. It has the signing
+// keys, the age private key, the storage settings and the recovery command. age accepts it as an
+// identity file.
 #pragma once
 
 #include <optional>
@@ -21,7 +21,7 @@ struct KeyFile {
   std::string age_identity = {};  // empty: the file has no private key
   std::string cluster = {};       // the name in the comment; empty: the file has none
   std::vector<std::string> other_identities = {};
-  std::string destination = {};  // empty: the file names none
+  std::string destination = {};  // empty: the file specifies none
   std::string storage = {};      // JSON; empty: the file has no storage settings
   bool is_inconsistent = false;  // the destination line and the recovery command disagree
 
@@ -34,9 +34,9 @@ struct KeyFile {
   // nullopt if the file has no settings for this remote's bucket.
   Result<std::optional<offsite::PortableStorage>> StorageFor(const std::string& remote) const;
   void SetStorage(const std::string& remote, const offsite::PortableStorage& portable);
-  // `command` is the command for a recovery, without --key-file.
+  // `command` is the recovery command, without --key-file.
   std::string Format(const std::string& name, const std::string& command,
-                     const std::vector<std::string>& remarks) const;
+                     const std::vector<std::string>& notes) const;
 };
 
 // Reads a key file in order to test it. `identity_file` may be empty, or the same file. Fails if

@@ -36,7 +36,8 @@ struct ToolSet {
 };
 
 Status AddTool(const std::string& name, const Files::Path& binary, ToolSet& tools) {
-  // This is how ldd works, which the image lacks. A static binary prints its version instead.
+  // The image has no ldd, so this uses the same loader variable. A static binary prints its version
+  // instead.
   std::string output;
   const Command trace{.argv = {binary.string(), "--version"},
                       .environment = {"LD_TRACE_LOADED_OBJECTS=1"},

@@ -45,8 +45,8 @@ std::string FormatSection(const std::string& name, const Section& section) {
   return text + "\n";
 }
 
-// Remotes such as crypt, alias and union name other remotes in these settings.
-bool BuildsOn(const Section& section, const std::string& other) {
+// Remotes such as crypt, alias and union refer to other remotes in these settings.
+bool RefersToRemote(const Section& section, const std::string& other) {
   return std::ranges::any_of(section, [&](const auto& setting) {
     const auto& [key, value] = setting;
     if (key != "remote" && key != "upstreams") return false;
@@ -63,7 +63,8 @@ std::string SelectSections(const std::map<std::string, Section>& all, const std:
     const Section& section = all.at(names[i]);
     text += FormatSection(names[i], section);
     for (const auto& [name, other] : all) {
-      if (BuildsOn(section, name) && std::ranges::count(names, name) == 0) names.push_back(name);
+      if (RefersToRemote(section, name) && std::ranges::count(names, name) == 0)
+        names.push_back(name);
     }
   }
   return text;

@@ -29,8 +29,8 @@ namespace {
 
 using Path = Files::Path;
 
-constexpr std::size_t kProgramBytesMax = 1 << 30;
-constexpr const char* kProgramCopy = "/usr/local/bin/etcd-warden";
+constexpr std::size_t kExecutableBytesMax = 1 << 30;
+constexpr const char* kInstalledBinary = "/usr/local/bin/etcd-warden";
 constexpr const char* kUnitFile = "/etc/systemd/system/etcd-warden.service";
 // The first versions of systemd with LoadCredential=, and with @system-service. Without that group,
 // the unit's filter forbids nearly every system call.
@@ -58,7 +58,7 @@ std::string FormatCopyCommands(const std::set<Path>& paths) {
 }
 
 // The settings that give the service copies of the TLS files. Empty if there are none.
-std::string FormatKeySettings(const config::TlsConfig& tls, std::optional<int> version) {
+std::string FormatTlsUnitSettings(const config::TlsConfig& tls, std::optional<int> version) {
   std::set<Path> paths;
   for (const Path& file : {tls.ca_file, tls.cert_file, tls.key_file}) {
     if (!file.empty()) paths.insert(datadir::Shortest(std::filesystem::absolute(file)));
@@ -72,7 +72,8 @@ std::string FormatKeySettings(const config::TlsConfig& tls, std::optional<int> v
          "ExecReload=/bin/sh -c 'kill -HUP \"$MAINPID\"'\n";
 }
 
-// Gives the service what its sandbox keeps from it. Empty if it needs nothing.
+// Returns a drop-in with the settings in `text`, and write access to the data directories outside
+// of the state directory. Empty if neither is needed.
 std::string FormatDropIn(std::string text, const Installation& plan) {
   for (const Path& directory : plan.data_directories) {
     if (datadir::IsWithin(directory, kStateDirectory)) continue;
@@ -82,17 +83,17 @@ std::string FormatDropIn(std::string text, const Installation& plan) {
   return text.empty() ? text : "[Service]\n" + text;
 }
 
-bool IsInPathOfServices(const Path& program) {
+bool IsInSystemdPath(const Path& executable) {
   return std::ranges::any_of(
       std::array{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin"},
       [&](const char* directory) {
         std::error_code missing;
-        return std::filesystem::equivalent(program, Path(directory) / "etcd", missing);
+        return std::filesystem::equivalent(executable, Path(directory) / "etcd", missing);
       });
 }
 
-// The service sees neither the processes of other users nor the images of containers, so its drills
-// get a copy of the program of the member.
+// The service cannot see other users' processes or container images, so its drills get a copy of
+// the member's etcd binary.
 Status PlanEtcdCopy(Files& files, const config::ClusterConfig& cluster, Installation& plan) {
   const auto is_endpoint = [&](const std::string& url) {
     return std::ranges::count(cluster.endpoints, url, &config::Endpoint::url) > 0;
@@ -104,9 +105,9 @@ Status PlanEtcdCopy(Files& files, const config::ClusterConfig& cluster, Installa
     const bool is_member = std::ranges::any_of(etcd.client_urls, is_endpoint) ||
                            std::ranges::any_of(etcd.listen_client_urls, is_endpoint);
     if (etcd.is_hint || !is_member) continue;
-    const Path program = machine::FindRunningProgram({files, none}, etcd.data_dir);
-    if (program.empty() || IsInPathOfServices(program)) continue;
-    WARDEN_ASSIGN_OR_RETURN(std::string bytes, files.ReadAll(program, kProgramBytesMax));
+    const Path executable = machine::FindRunningProgram({files, none}, etcd.data_dir);
+    if (executable.empty() || IsInSystemdPath(executable)) continue;
+    WARDEN_ASSIGN_OR_RETURN(std::string bytes, files.ReadAll(executable, kExecutableBytesMax));
     plan.files.push_back({drill::kCopiedEtcd, std::move(bytes), NewFile::Kind::kProgram});
     break;
   }
@@ -188,33 +189,33 @@ Status PlanService(Files& files, const InitOptions& options, Installation& plan)
     WARDEN_ASSIGN_OR_RETURN(has_unit, Exists(files, unit));
     if (has_unit) break;
   }
-  Path program;
+  Path executable;
   if (!has_unit) {
-    WARDEN_ASSIGN_OR_RETURN(program, files.ReadLink("/proc/self/exe"));
-    if (!datadir::IsWithin(program, "/usr") && !datadir::IsWithin(program, "/opt")) {
-      WARDEN_ASSIGN_OR_RETURN(std::string bytes, files.ReadAll(program, kProgramBytesMax));
-      program = kProgramCopy;
-      plan.files.push_back({program, std::move(bytes), NewFile::Kind::kProgram});
+    WARDEN_ASSIGN_OR_RETURN(executable, files.ReadLink("/proc/self/exe"));
+    if (!datadir::IsWithin(executable, "/usr") && !datadir::IsWithin(executable, "/opt")) {
+      WARDEN_ASSIGN_OR_RETURN(std::string bytes, files.ReadAll(executable, kExecutableBytesMax));
+      executable = kInstalledBinary;
+      plan.files.push_back({executable, std::move(bytes), NewFile::Kind::kProgram});
     }
     constexpr std::string_view kPackaged = "/usr/bin/etcd-warden";
     std::string unit(ServiceUnit());
     for (std::size_t at = unit.find(kPackaged); at != unit.npos;
-         at = unit.find(kPackaged, at + program.string().size())) {
-      unit.replace(at, kPackaged.size(), program.string());
+         at = unit.find(kPackaged, at + executable.string().size())) {
+      unit.replace(at, kPackaged.size(), executable.string());
     }
     plan.files.push_back({kUnitFile, std::move(unit)});
   }
   plan.files.push_back({"/etc/default/etcd-warden",
                         "ARGS=\"--web.listen-address=" + options.listen_address + "\"\n"});
   const config::TlsConfig& tls = options.cluster.tls;
-  std::vector<Path> named = plan.data_directories;
-  named.insert(named.end(), {tls.ca_file, tls.cert_file, tls.key_file});
-  for (const Path& path : named) {
+  std::vector<Path> unit_paths = plan.data_directories;
+  unit_paths.insert(unit_paths.end(), {tls.ca_file, tls.cert_file, tls.key_file});
+  for (const Path& path : unit_paths) {
     if (HasOnly(path.string(), "/._-:@+")) continue;
     return {Code::kInvalidArgument, "a systemd unit cannot use the path " + path.string(),
             "use a path without spaces and special characters"};
   }
-  const std::string keys = FormatKeySettings(tls, version);
+  const std::string keys = FormatTlsUnitSettings(tls, version);
   const std::string drop_in = FormatDropIn(keys, plan);
   if (!drop_in.empty()) plan.files.push_back({std::string(kUnitFile) + ".d/init.conf", drop_in});
   // An existing unit is kept, and can be from an earlier version.
@@ -223,12 +224,13 @@ Status PlanService(Files& files, const InitOptions& options, Installation& plan)
     plan.files.push_back(WatcherDropIn(*kept));
   if (has_unit && kept && kept->has_outdated_filter) plan.files.push_back(FilterDropIn());
   if (options.files) {
-    if (has_unit && kept) program = kept->binary;
-    if (!program.is_absolute()) {
+    if (has_unit && kept) executable = kept->binary;
+    if (!executable.is_absolute()) {
       return {Code::kFailedPrecondition, "cannot find the binary in the existing service unit",
               "give ExecStart= an absolute path with `systemctl edit etcd-warden`"};
     }
-    std::ranges::move(PlanFilesService(program, plan.config_file), std::back_inserter(plan.files));
+    std::ranges::move(PlanFilesService(executable, plan.config_file),
+                      std::back_inserter(plan.files));
   }
   return PlanEtcdCopy(files, options.cluster, plan);
 }

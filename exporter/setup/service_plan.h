@@ -1,4 +1,5 @@
-// Plans the service of systemd, and what it needs from root: the keys of etcd, and its program.
+// Plans the systemd service, including the copies that it needs of files that only root can read:
+// etcd's TLS files and the etcd binary.
 #pragma once
 
 #include "exporter/setup/installation.h"
@@ -7,7 +8,7 @@ namespace warden::setup {
 
 inline constexpr const char* kStateDirectory = "/var/lib/etcd-warden";
 
-// Adds the files to the plan, whose data directories are known. Changes nothing.
+// Adds the service's files to the plan, whose data directories must be set. Changes nothing.
 Status PlanService(Files& files, const InitOptions& options, Installation& plan);
 
 // Returns the drop-ins that a unit from an earlier version lacks. Changes nothing.

@@ -1,4 +1,4 @@
-// Files of the repository that `init` installs, as they were when the program was built.
+// The repository files that `init` installs, which are embedded in the binary at build time.
 #pragma once
 
 #include <string_view>

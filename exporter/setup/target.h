@@ -80,21 +80,22 @@ struct Target {
   Status config_failure = {};  // why the default configuration, which is not in use, does not load
 };
 
-// Whether the text is the configuration of a new package, in which nobody has named a cluster.
+// Whether the text is the package's sample configuration, with its settings unchanged.
 bool IsPackagedSample(std::string_view text);
 
-// Returns the file that the variable names, or else the installed file; empty if there is none.
+// Returns the file that ETCD_WARDEN_CONFIG specifies, or else the installed file; empty if there is
+// none.
 std::string FindConfigFile(Files& files);
 
 // Returns the cluster of that name, or the only cluster if `name` is empty. The failure lists the
 // names.
 Result<const config::ClusterConfig*> ChooseCluster(const config::Config& config,
                                                    const std::string& name);
-// Adds to the load error of the default configuration how to work without that file.
+// Extends the default configuration's load error with advice on working without that file.
 Status ExplainUnusableConfig(const Status& failure);
 // The error of a command that needs a configuration file and has none.
 Status MissingConfigError();
-// In the remedy of that error. Only the CLI knows the running command, and replaces this with it.
+// A placeholder in that error's remedy, which the CLI replaces with the running command.
 inline constexpr const char* kThisCommandInPod = "COMMAND";
 
 }  // namespace warden::setup
