@@ -15,7 +15,7 @@
 namespace warden::cli {
 namespace {
 
-constexpr std::size_t kOfferedBackupsMax = 50;
+constexpr std::size_t kBackupCompletionsMax = 50;
 constexpr Seconds kMemberLookupTime{1};
 
 std::string FlagOfQuery(const ValueQuery& query, const std::string& name) {
@@ -40,7 +40,7 @@ void OfferBackups(const config::BackupConfig& backups, const std::string& typed,
   AddBackupIds(backups.directory, ids);
   for (const config::DestinationConfig& each : backups.destinations)
     AddBackupIds(backups.directory / backup::kCopiesName / each.name, ids);
-  for (auto id = ids.rbegin(); id != ids.rend() && offers.size() < kOfferedBackupsMax; ++id) {
+  for (auto id = ids.rbegin(); id != ids.rend() && offers.size() < kBackupCompletionsMax; ++id) {
     if (ShortId(*id).starts_with(typed)) {
       offers.push_back({ShortId(*id), *id});
     } else if (id->starts_with(typed)) {

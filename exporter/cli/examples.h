@@ -6,7 +6,7 @@
 
 namespace warden::cli {
 
-// "etcd-warden backup take".
+// Returns the command with its parents, such as "etcd-warden backup take".
 std::string FullCommandName(const CLI::App& command);
 
 // Returns indented lines, or nothing for a group of commands.

@@ -54,7 +54,7 @@ bool IsTimeFlag(const CLI::App& app, const std::string& name) {
   return option != nullptr && option->get_type_name().starts_with("TIME");
 }
 
-std::vector<const CLI::App*> CommandsBelow(const CLI::App& app) {
+std::vector<const CLI::App*> AllSubcommands(const CLI::App& app) {
   return app.get_subcommands([](const CLI::App* /*each*/) { return true; });
 }
 
@@ -94,12 +94,12 @@ void RespellFormat(const CLI::App& app, std::vector<std::string>& words, std::si
 bool TakesValue(const CLI::App& app, const std::string& name) {
   const CLI::Option* option = app.get_option_no_throw(CurrentName(app, name));
   if (option != nullptr && option->get_items_expected_max() > 0) return true;
-  return std::ranges::any_of(CommandsBelow(app),
+  return std::ranges::any_of(AllSubcommands(app),
                              [&](const CLI::App* each) { return TakesValue(*each, name); });
 }
 
-// With etcdctl, people also write flags before the command. Moves the words of the command to
-// `command`, and returns this command.
+// etcdctl users also put flags before the command. Moves the command's words from `words` to
+// `command`, and returns the subcommand that they select.
 const CLI::App& TakeCommand(const CLI::App& root, std::vector<std::string>& words,
                             std::vector<std::string>& command) {
   const CLI::App* app = &root;
@@ -107,13 +107,13 @@ const CLI::App& TakeCommand(const CLI::App& root, std::vector<std::string>& word
     if (*word == "--" || root.get_option_no_throw(*word) != nullptr) break;
     if (word->starts_with('-')) {
       const bool has_next = word + 1 != words.end();
-      // The --cluster of etcdctl has no value.
+      // etcdctl's --cluster takes no value.
       const bool is_switch =
           has_next && *word == "--cluster" && (word[1] == "endpoint" || word[1] == "defrag");
       word += has_next && !is_switch && TakesValue(*app, *word) ? 2 : 1;
       continue;
     }
-    const std::vector<const CLI::App*> below = CommandsBelow(*app);
+    const std::vector<const CLI::App*> below = AllSubcommands(*app);
     const auto found = std::ranges::find(below, ResolveVerb(*word), &CLI::App::get_name);
     // `members` and `backups` are groups only if a verb follows.
     const bool has_verb = app == &root && word + 1 != words.end() && !word[1].starts_with('-');
@@ -137,7 +137,7 @@ Result<WallTime> ParseInZone(const std::string& text, WallTime now,
   return zone.error().WithCode(Code::kFailedPrecondition);
 }
 
-// `typed` begins with the value of the flag. Returns the number of words that the time has.
+// `typed` starts at the flag's value. Returns how many words the time consumed.
 Result<std::size_t> AddTime(const std::string& name, std::span<const std::string> typed,
                             WallTime now, const Result<config::TimeZone>& zone, CommandLine& line) {
   if (ParseTime(typed.front()).ok()) {
@@ -164,10 +164,10 @@ Result<std::size_t> AddTime(const std::string& name, std::span<const std::string
 }  // namespace
 
 const CLI::App* FindCommandGroup(const CLI::App& root, const std::string& word) {
-  for (const CLI::App* each : CommandsBelow(root)) {
+  for (const CLI::App* each : AllSubcommands(root)) {
     const std::string& name = each->get_name();
     const bool matches = word == name || word == name + "s" || word + "s" == name;
-    if (matches && !CommandsBelow(*each).empty()) return each;
+    if (matches && !AllSubcommands(*each).empty()) return each;
   }
   return nullptr;
 }
@@ -176,7 +176,7 @@ Result<CommandLine> Normalize(const CLI::App& root, std::vector<std::string> wor
                               const Result<config::TimeZone>& zone) {
   CommandLine line;
   const CLI::App& app = TakeCommand(root, words, line.words);
-  bool has_flags = CommandsBelow(app).empty();
+  bool has_flags = AllSubcommands(app).empty();
   for (std::size_t i = 0; i < words.size(); ++i) {
     has_flags = has_flags && words[i] != "--";
     if (has_flags) RespellFormat(app, words, i);
@@ -188,7 +188,7 @@ Result<CommandLine> Normalize(const CLI::App& root, std::vector<std::string> wor
     const std::size_t equals = std::min(words[i].find('='), words[i].size());
     const std::string name = CurrentName(app, words[i].substr(0, equals));
     std::string attached = words[i].substr(equals);
-    // In the commands of etcdctl, the name after --cluster is optional.
+    // In the etcdctl-compatible commands, the name after --cluster is optional.
     const bool has_name = words[i] == "--cluster" && !TakesValue(app, name) &&
                           i + 1 < words.size() && !words[i + 1].starts_with('-');
     if (has_name && app.get_option_no_throw(name) != nullptr) attached = "=" + words[++i];

@@ -1,4 +1,4 @@
-// Turns the words of a command line into the one spelling that the commands declare.
+// Normalizes a command line to the canonical command and flag names before it is parsed.
 #pragma once
 
 #include <CLI/App.hpp>
@@ -16,8 +16,8 @@ struct CommandLine {
   std::vector<std::string> notes;  // for the user: how a time was understood
 };
 
-// Moves the command before its flags, replaces aliases, and writes times in RFC 3339.
-// kInvalidArgument: a time cannot be understood.
+// Moves the command before its flags, replaces aliases, and rewrites times in RFC 3339. Fails with
+// kInvalidArgument if a time cannot be parsed.
 Result<CommandLine> Normalize(const CLI::App& root, std::vector<std::string> words, WallTime now,
                               const Result<config::TimeZone>& zone);
 

@@ -19,8 +19,8 @@ struct Synonym {
   std::string_view meant;
 };
 
-// Commands of etcdctl, etcdutl and kubectl that this program does not have, and tasks that
-// need a word of explanation.
+// Commands of etcdctl, etcdutl and kubectl that etcd-warden does not have, and tasks that need a
+// short explanation.
 struct OtherCommand {
   std::string_view name;  // alternatives are separated by "|"
   const char* advice;
@@ -165,7 +165,7 @@ std::string FindCommandSynonym(const std::string& typed) {
   return "";
 }
 
-std::string AskIfMeant(const std::string& meant) {
+std::string FormatDidYouMean(const std::string& meant) {
   return meant.empty() ? "" : fmt::format("did you mean `etcd-warden {}`?", meant);
 }
 
@@ -173,7 +173,7 @@ std::vector<const CLI::App*> ListShownCommands(const CLI::App& app) {
   return app.get_subcommands([](const CLI::App* each) { return !each->get_group().empty(); });
 }
 
-// Returns the words after the program's name.
+// Returns the likely command without the binary's name, or an empty string.
 std::string FindMeantCommand(const CLI::App& app, const std::string& word) {
   const std::string group = app.get_parent() == nullptr ? "" : app.get_name() + " ";
   if (std::string meant = FindCommandSynonym(group + word); !meant.empty()) return meant;
@@ -195,13 +195,13 @@ std::string FindMeantCommand(const CLI::App& app, const std::string& word) {
 }  // namespace
 
 std::string SuggestForCommand(const CLI::App& app, const std::string& word) {
-  return AskIfMeant(FindMeantCommand(app, word));
+  return FormatDidYouMean(FindMeantCommand(app, word));
 }
 
 std::string SuggestForWords(const CLI::App& root, const std::string& first,
                             const std::string& second) {
   if (const std::string meant = FindCommandSynonym(first + " " + second); !meant.empty())
-    return AskIfMeant(meant);
+    return FormatDidYouMean(meant);
   // With kubectl, the verb comes first.
   const bool only_reads = IsAmong("get|list|ls|show|describe|view|print|check", first);
   const CLI::App* group = FindCommandGroup(root, second);
@@ -210,10 +210,10 @@ std::string SuggestForWords(const CLI::App& root, const std::string& first,
   }
   if (!only_reads) return "";
   if (group != nullptr && IsAmong("member|alarm", group->get_name()))
-    return AskIfMeant(group->get_name() + " list");
-  if (IsAmong("status|health|version", second)) return AskIfMeant(second);
+    return FormatDidYouMean(group->get_name() + " list");
+  if (IsAmong("status|health|version", second)) return FormatDidYouMean(second);
   const std::string meant = FindCommandSynonym(second);
-  return meant.empty() ? AdviseOnTask(second) : AskIfMeant(meant);
+  return meant.empty() ? AdviseOnTask(second) : FormatDidYouMean(meant);
 }
 
 std::string AdviseOnTask(const std::string& typed) {

@@ -43,9 +43,9 @@ std::optional<WallTime> FindNextRun(const config::ClusterConfig& cluster,
 Status LoadActivity(const config::ClusterConfig& cluster, DaemonActivity& activity) {
   const Files::Path& directory = cluster.backup.value().directory;
   const backup::JobStore store(MachineFiles(), directory / backup::kJobsName);
-  Status unread;
-  WARDEN_ASSIGN_OR_RETURN(auto jobs, IfPresent(store.Load(WarningLog(), &unread)));
-  WARDEN_RETURN_IF_ERROR(unread);
+  Status unreadable;
+  WARDEN_ASSIGN_OR_RETURN(auto jobs, IfPresent(store.Load(WarningLog(), &unreadable)));
+  WARDEN_RETURN_IF_ERROR(unreadable);
   if (jobs) activity.jobs = *std::move(jobs);
   activity.next_run = FindNextRun(cluster, activity.jobs);
   auto incidents = health::LoadIncidents(MachineFiles(), directory);

@@ -23,14 +23,14 @@ struct DaemonActivity {
 // Gives up on a disk that hangs.
 Result<DaemonActivity> ReadDaemonActivity(const config::ClusterConfig& cluster);
 
-// "due in 12 min", or "overdue by 3 h".
+// Returns text such as "due in 12 min" or "overdue by 3 h".
 std::string DescribeDueTime(WallTime due, WallTime now);
 
 // A sentence about the newest failed job, or an empty string if there is none. A failure is left
 // out once it is a day old and a later job has succeeded.
 std::string DescribeLastFailure(const std::vector<backup::Job>& jobs, WallTime now);
 
-// The newest jobs and incidents, as two tables.
+// Formats the newest jobs and incidents as two tables.
 std::string FormatRecentActivity(const DaemonActivity& activity, const Console& console);
 
 }  // namespace warden::cli

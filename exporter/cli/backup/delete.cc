@@ -46,7 +46,7 @@ CertaintyText TextOf(recovery_point::Certainty certainty) {
 std::string FormatDeletedFiles(const recovery_point::DeletionPlan& plan, const char* verb) {
   std::string text = fmt::format("{} these files of backup {}:\n", verb, plan.id);
   for (const std::string& path : plan.paths) text += "  " + path + "\n";
-  // Otherwise the refusal states the failed checks.
+  // A refusal already lists the failed checks, so they are not repeated as warnings.
   if (plan.refusal.ok()) {
     for (const auto& failed : plan.failed_checks) text += "warning: " + failed.reason + "\n";
   }

@@ -1,4 +1,4 @@
-// `backup ranges`: lists the states that can be restored.
+// `backup ranges`: lists the recovery windows of the backup directory and the destinations.
 #include <memory>
 #include <set>
 #include <string>
@@ -25,16 +25,16 @@ struct BackupRangesFlags {
   FormatFlag format;
 };
 
-void AddPlace(const Console& console, const recovery_point::StoreRanges& place,
-              std::vector<Row>& rows, Json& json) {
+void AddStoreRanges(const Console& console, const recovery_point::StoreRanges& store,
+                    std::vector<Row>& rows, Json& json) {
   const char* const local = console.is_screen() ? "(local)" : "(here)";
-  const std::string name = place.destination.empty() ? local : place.destination;
+  const std::string name = store.destination.empty() ? local : store.destination;
   const auto add_gap = [&](const std::string& reason) {
     if (!reason.empty()) rows.push_back({name, "", "", "", "gap: " + reason});
   };
   Json ranges = Json::array();
-  for (const auto& range : place.coverage.ranges) {
-    const std::vector<std::string>& keys = place.recipients[ranges.size()];
+  for (const auto& range : store.coverage.ranges) {
+    const std::vector<std::string>& keys = store.recipients[ranges.size()];
     add_gap(range.gap);
     const std::string first = std::to_string(range.first_revision);
     const bool is_backup = range.chain.empty();
@@ -57,16 +57,16 @@ void AddPlace(const Console& console, const recovery_point::StoreRanges& place,
                       {"needs_keys", keys},
                       {"gap_before", range.gap}});
   }
-  add_gap(place.coverage.end);
-  if (!place.failure.ok()) {
-    rows.push_back({name, "", "", "", "unknown: " + place.failure.message()});
+  add_gap(store.coverage.end);
+  if (!store.failure.ok()) {
+    rows.push_back({name, "", "", "", "unknown: " + store.failure.message()});
   } else if (ranges.empty()) {
     rows.push_back({name, "", "", "", "nothing"});
   }
-  json.push_back({{"destination", place.destination.empty() ? Json() : Json(place.destination)},
-                  {"error", place.failure.message()},
+  json.push_back({{"destination", store.destination.empty() ? Json() : Json(store.destination)},
+                  {"error", store.failure.message()},
                   {"ranges", std::move(ranges)},
-                  {"gap_after", place.coverage.end}});
+                  {"gap_after", store.coverage.end}});
 }
 
 int RunBackupRanges(Console& console, const BackupRangesFlags& flags) {
@@ -74,22 +74,23 @@ int RunBackupRanges(Console& console, const BackupRangesFlags& flags) {
   CommandEnv command(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
-  const Result<std::string> only = NameOfDestination(*target->cluster, flags.destination);
-  if (!only.ok()) return Fail(console, kUsage, only.error());
+  const Result<std::string> destination_name =
+      NameOfDestination(*target->cluster, flags.destination);
+  if (!destination_name.ok()) return Fail(console, kUsage, destination_name.error());
   std::vector<Row> rows;
   Json json = Json::array();
   Status failure;
   std::set<std::string> recipients;
   std::optional<WallTime> newest;
-  for (const recovery_point::StoreRanges& place : recovery_point::ListRanges(
-           *target->cluster, *only, flags.identity.ForFetch(flags.accepts_unproven),
+  for (const recovery_point::StoreRanges& store : recovery_point::ListRanges(
+           *target->cluster, *destination_name, flags.identity.ForFetch(flags.accepts_unproven),
            command.env(interruption.token()))) {
-    AddPlace(console, place, rows, json);
-    for (const auto& keys : place.recipients) recipients.insert(keys.begin(), keys.end());
-    for (const auto& range : place.coverage.ranges) {
+    AddStoreRanges(console, store, rows, json);
+    for (const auto& keys : store.recipients) recipients.insert(keys.begin(), keys.end());
+    for (const auto& range : store.coverage.ranges) {
       newest = std::max(newest, std::optional(range.has_times ? range.to : range.from));
     }
-    if (failure.ok()) failure = place.failure;
+    if (failure.ok()) failure = store.failure;
   }
   if (console.is_screen()) {
     console.out << (newest

@@ -12,13 +12,14 @@ void RefreshCopiesIfUnknown(const config::ClusterConfig& cluster, const std::str
   const recovery_point::Catalog catalog(*cluster.backup, env.files);
   if (catalog.Find(name, env.WithProgress(NoProgress())).status().code() != Code::kNotFound) return;
   for (const config::DestinationConfig& each : cluster.backup->destinations) {
-    offsite::Destination there(offsite::CopySourceOf(cluster), each, env.files);
-    const Status looked = recovery_point::LookInTime(there, recovery_point::kReportAnswerTime, env);
-    if (looked.ok()) {
+    offsite::Destination destination(offsite::CopySourceOf(cluster), each, env.files);
+    const Status reachable =
+        recovery_point::LookInTime(destination, recovery_point::kReportAnswerTime, env);
+    if (reachable.ok()) {
       RefreshCopies(cluster, each.name, false, command, deadline);
     } else {
       Note(command.console(),
-           "warning: destination " + each.name + " could not be searched: " + looked.message());
+           "warning: destination " + each.name + " could not be searched: " + reachable.message());
     }
   }
 }

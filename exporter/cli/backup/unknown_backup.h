@@ -1,4 +1,4 @@
-// For the commands that find a backup only through the catalog's local indexes.
+// Lets commands that read only the catalog's local indexes find backups that exist only off-site.
 #pragma once
 
 #include <string>
@@ -7,8 +7,8 @@
 
 namespace warden::cli {
 
-// If neither the backup directory nor an index has the backup, asks the destinations for their
-// copies. Failures become warnings.
+// If neither the backup directory nor an index has the backup, refreshes the indexes from the
+// destinations. Failures become warnings.
 void RefreshCopiesIfUnknown(const config::ClusterConfig& cluster, const std::string& name,
                             CommandEnv& command, const Deadline& deadline);
 

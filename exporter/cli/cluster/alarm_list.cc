@@ -1,4 +1,4 @@
-// `alarm list` of etcdctl.
+// `alarm list`, compatible with etcdctl.
 #include <memory>
 #include <ostream>
 #include <string>
@@ -16,8 +16,9 @@ struct AlarmListFlags {
   FormatFlag format;
 };
 
-// The status of a member has the alarms of the whole cluster, and costs no raft entry. A member
-// through which no read goes can lack the newest alarms. With the alarm CORRUPT, no read succeeds.
+// A member's status lists the alarms of the whole cluster, and reading it costs no raft entry. A
+// member that cannot serve a linearizable read may lack the newest alarms. Its status is still used
+// if it has any, because a CORRUPT alarm makes all reads fail.
 Result<etcd::MemberStatus> FindCurrentStatus(const etcd::ClusterView& view) {
   etcd::Reasons reasons;
   for (const etcd::EndpointView& each : view.endpoints) {
@@ -45,7 +46,7 @@ int RunAlarmList(Console& console, const AlarmListFlags& flags, const Clock& clo
   Json alarms = Json::array();
   for (const etcd::Alarm& alarm : status->alarms) {
     const std::string name(etcd::AlarmName(alarm.type));
-    const int number = name == "NOSPACE" ? 1 : 2;  // as in the API of etcd
+    const int number = name == "NOSPACE" ? 1 : 2;  // etcd's AlarmType enum
     output.rows.push_back({"memberID:" + std::to_string(alarm.member_id) + " alarm:" + name + " "});
     alarms.push_back(WithoutEmpty(
         {{"memberID", alarm.member_id}, {"alarm", name == "UNKNOWN" ? Json(name) : Json(number)}}));

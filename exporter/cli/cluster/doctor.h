@@ -1,4 +1,4 @@
-// The checks of `doctor`, for the command that has just written a configuration.
+// The parts of `doctor` that other commands use, such as `init` to check a new installation.
 #pragma once
 
 #include <stop_token>
@@ -18,8 +18,8 @@ Result<Findings> CheckNewInstallation(Console& console, Format format,
 
 Json ChecksToJson(const Findings& checks, const CommandPrinter& printer = FormatInvocation);
 
-// Call it if a command has no configuration. If this machine has a configuration, prints what
-// the command cannot see without it.
+// For commands that run without a configuration: if this host has one, prints what the command
+// cannot see without it.
 void NoteUnusedConfig(Console& console);
 
 }  // namespace warden::cli

@@ -1,4 +1,4 @@
-// `endpoint status` and `endpoint hashkv` of etcdctl.
+// `endpoint status` and `endpoint hashkv`, compatible with etcdctl.
 #include "exporter/cli/cluster/endpoint.h"
 
 #include <algorithm>
@@ -27,7 +27,7 @@ std::string SizeCell(std::int64_t bytes) {
   return FormatBytes(static_cast<std::uint64_t>(bytes));
 }
 
-// The cells of all versions, by their column. `is_wide` adds those of etcdctl 3.6.
+// Appends a row and sets the matching header. `is_wide` adds the columns of etcdctl 3.6.
 void AddStatusRow(const std::string& url, const etcd::MemberStatus& status, bool is_wide,
                   EtcdctlOutput& output) {
   const etcd::Downgrade downgrade = status.downgrade.value_or(etcd::Downgrade());
@@ -125,8 +125,8 @@ bool AnyHasWideColumns(const etcd::ClusterView& view) {
   });
 }
 
-int FailAt(Console& console, const std::string& what, const etcd::EndpointView& endpoint,
-           const std::optional<etcd::RpcError>& error) {
+int FailForEndpoint(Console& console, const std::string& what, const etcd::EndpointView& endpoint,
+                    const std::optional<etcd::RpcError>& error) {
   return Fail(console, kFailed,
               etcd::ToStatus(error.value_or(etcd::RpcError()))
                   .WithContext("cannot get the " + what + " of endpoint " + endpoint.endpoint.url));
@@ -143,14 +143,14 @@ int RunEndpointStatus(Console& console, const EndpointCommandFlags& flags, const
     if (each.status.value) {
       AddStatus(each.endpoint.url, *each.status.value, AnyHasWideColumns(view), output);
     } else {
-      exit_code = FailAt(console, "status", each, each.status.error);
+      exit_code = FailForEndpoint(console, "status", each, each.status.error);
     }
   }
   output.Print(console, flags.format.format());
   return exit_code;
 }
 
-// Hashes can be compared only at one revision. 0: there is nothing to compare.
+// Hashes are comparable only at the same revision. Returns 0 if fewer than two members responded.
 std::int64_t FindCommonRevision(const etcd::ClusterView& view) {
   std::vector<std::int64_t> revisions;
   for (const etcd::EndpointView& each : view.endpoints) {
@@ -166,11 +166,11 @@ int RunEndpointHashKv(Console& console, const EndpointCommandFlags& flags, const
   const etcd::ClusterView view = (*cluster)->Observe(AfterTimeout(target, clock))->Wait();
   EtcdctlOutput output{.header = {"ENDPOINT", "HASH"}};
   int exit_code = kSuccess;
-  // The members are asked in turn, because a member takes no writes while it computes its hash.
+  // Members are queried one at a time, because a member blocks writes while it computes its hash.
   const std::int64_t revision = flags.revision == 0 ? FindCommonRevision(view) : flags.revision;
   for (const etcd::EndpointView& each : view.endpoints) {
     auto hash = (*cluster)->HashKv(each.endpoint, revision, AfterTimeout(target, clock));
-    // Some versions refuse the revision of the last compaction, although it is the newest one.
+    // Some etcd versions reject the compaction revision even if it is the current revision.
     if (hash.error && revision != flags.revision && each.status.value &&
         etcd::SaysCompacted(*hash.error)) {
       hash = (*cluster)->HashKv(each.endpoint, 0, AfterTimeout(target, clock));
@@ -181,7 +181,7 @@ int RunEndpointHashKv(Console& console, const EndpointCommandFlags& flags, const
       AddHash(each.endpoint.url, *hash.value, each.status.value ? each.status.value->raft_term : 0,
               AnyHasWideColumns(view), output);
     } else {
-      exit_code = FailAt(console, "hash", each, hash.error);
+      exit_code = FailForEndpoint(console, "hash", each, hash.error);
     }
   }
   output.Print(console, flags.format.format());

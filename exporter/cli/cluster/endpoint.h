@@ -1,4 +1,4 @@
-// What the commands with the names of etcdctl share.
+// Connection helpers shared by the etcdctl-compatible commands.
 #pragma once
 
 #include <memory>
@@ -13,7 +13,7 @@ Result<std::unique_ptr<etcd::Cluster>> ConnectToChosen(const ConnectionFlags& fl
                                                        const ConnectionFlags::Target& target,
                                                        const Clock& clock);
 
-// The deadline of a request that begins now.
+// Returns the deadline for a request that starts now.
 Deadline AfterTimeout(const ConnectionFlags::Target& target, const Clock& clock);
 
 AnswerHeader HeaderOf(const etcd::MemberStatus& status);

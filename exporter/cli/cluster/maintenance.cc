@@ -58,10 +58,13 @@ class MaintenanceCommand {
     if (request.duration < Seconds(1) || request.duration > etcd::kMaintenanceMax)
       return {Code::kInvalidArgument, "--for: must be between 1s and 24h"};
     request.ignores_members = flags_.Ignores("members");
-    request.ensure_backup = [this](const upkeep::Look& look) {
-      return EnsureBackup(look).AndRemedy("to continue without a backup, add --ignore backup");
+    request.ensure_backup = [this](const upkeep::Look& cluster_state) {
+      return EnsureBackup(cluster_state)
+          .AndRemedy("to continue without a backup, add --ignore backup");
     };
-    request.announce = [this](const upkeep::MaintenanceOutcome& opened) { Announce(opened); };
+    request.announce = [this](const upkeep::MaintenanceOutcome& opened) {
+      WarnAboutMonitoring(opened);
+    };
     const auto lock = upkeep::MakeMemberLock(target_.options, env_.clock);
     WARDEN_ASSIGN_OR_RETURN(const upkeep::MaintenanceOutcome outcome,
                             upkeep::StartMaintenance(request, context_, *store_, *lock));
@@ -91,23 +94,24 @@ class MaintenanceCommand {
 
  private:
   upkeep::MaintenanceRequest MakeRequest() const {
-    return {.find_member = [this](const upkeep::Look& look) { return FindMember(look); },
+    return {.find_member =
+                [this](const upkeep::Look& cluster_state) { return FindMember(cluster_state); },
             .is_preview = flags_.dry_run.given(),
             .waits = flags_.waits};
   }
 
-  Result<etcd::Member> FindMember(const upkeep::Look& look) const {
+  Result<etcd::Member> FindMember(const upkeep::Look& cluster_state) const {
     if (!flags_.member.empty()) {
-      WARDEN_ASSIGN_OR_RETURN(const etcd::Member* member, look.FindNamed(flags_.member));
+      WARDEN_ASSIGN_OR_RETURN(const etcd::Member* member, cluster_state.FindNamed(flags_.member));
       return *member;
     }
     const auto installed = machine::FindInstalled(env_.files, machine::ThisMachine())
                                .IgnoreError("the member is then found by its address")
                                .value_or(std::vector<machine::InstalledEtcd>());
-    return upkeep::FindMemberOfThisHost(look, installed, env_);
+    return upkeep::FindMemberOfThisHost(cluster_state, installed, env_);
   }
 
-  Status EnsureBackup(const upkeep::Look& look) {
+  Status EnsureBackup(const upkeep::Look& cluster_state) {
     if (flags_.Ignores("backup")) return {};
     if (!target_.cluster.backup || target_.config_file.empty()) {
       env_.progress.Step("backups were not checked, because none are configured on this host");
@@ -120,8 +124,8 @@ class MaintenanceCommand {
 
     const WallTime now = env_.clock.Now();
     const backup::Manifest* newest = listing.ok() ? listing->NewestGood() : nullptr;
-    const bool is_recent = newest != nullptr && upkeep::IsRecentBackup(*newest, look, now);
-    if (is_recent && MatchesCluster(*newest, backups.backup().directory, look)) {
+    const bool is_recent = newest != nullptr && upkeep::IsRecentBackup(*newest, cluster_state, now);
+    if (is_recent && MatchesCluster(*newest, backups.backup().directory, cluster_state)) {
       env_.progress.Step("the latest backup was taken " + Relative(newest->created, now));
       return {};
     }
@@ -129,11 +133,12 @@ class MaintenanceCommand {
                                          : "there is none from the last hour";
     env_.progress.Step(fmt::format("{} a backup, because {}",
                                    flags_.dry_run.given() ? "would take" : "take", reason));
-    return flags_.dry_run.given() ? CheckRoomForBackup(backups, look) : TakeBackup(backups);
+    return flags_.dry_run.given() ? CheckRoomForBackup(backups, cluster_state)
+                                  : TakeBackup(backups);
   }
 
-  Status CheckRoomForBackup(const BackupTarget& backups, const upkeep::Look& look) const {
-    const std::vector<snapshot::Source> members = snapshot::RankSources(look.view);
+  Status CheckRoomForBackup(const BackupTarget& backups, const upkeep::Look& cluster_state) const {
+    const std::vector<snapshot::Source> members = snapshot::RankSources(cluster_state.view);
     if (members.empty()) return {Code::kUnavailable, "no member can send a snapshot"};
     CommandEnv command(console_);
     const backup::ReclaimSources sources =
@@ -148,15 +153,16 @@ class MaintenanceCommand {
   }
 
   bool MatchesCluster(const backup::Manifest& manifest, const Files::Path& directory,
-                      const upkeep::Look& look) const {
+                      const upkeep::Look& cluster_state) const {
     // An empty cluster has no writes to compare, and --wait must not back it up on every attempt.
     if (manifest.id == taken_id_) return true;
     const auto reads = etcd::MakeReads(target_.options, env_.clock);
     const Files::Path path = directory / backup::SnapshotName(manifest.id);
-    const auto answer = health::HasWritesOfSnapshot(path, manifest.revision.value_or(0), look.view,
-                                                    *reads, context_.look_timeout, env_)
-                            .IgnoreError("a new backup is taken instead");
-    return answer == mvcc::Answer::kYes;
+    const auto has_writes =
+        health::HasWritesOfSnapshot(path, manifest.revision.value_or(0), cluster_state.view, *reads,
+                                    context_.look_timeout, env_)
+            .IgnoreError("a new backup is taken instead");
+    return has_writes == mvcc::Answer::kYes;
   }
 
   Status TakeBackup(const BackupTarget& backups) {
@@ -166,7 +172,8 @@ class MaintenanceCommand {
     CommandEnv command(console_);
     WARDEN_ASSIGN_OR_RETURN(const backup::Job job,
                             RunBackupJob(command, backups, request, context_.timeout, env_.stop));
-    // Reboot daemons and playbooks run this command too, so it leaves the floor to the operator.
+    // Reboot daemons and playbooks run this command too, so it never uses the reserved disk space.
+    // Only an operator may decide that.
     if (job.state == backup::JobState::kFailed && job.database_bytes) {
       return job.failure().AndRemedy(
           {"to use the reserved space, first run ", {"backup take", {"--pin", "1d"}}});
@@ -182,7 +189,7 @@ class MaintenanceCommand {
     return {};
   }
 
-  void Announce(const upkeep::MaintenanceOutcome& outcome) {
+  void WarnAboutMonitoring(const upkeep::MaintenanceOutcome& outcome) {
     const auto ask_daemon = [this] {
       return doctor::AskDaemon(target_.config_file, target_.cluster, doctor::DaemonTopic::kCluster,
                                env_.After(2 * target_.timeout));

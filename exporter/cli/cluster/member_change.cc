@@ -27,7 +27,7 @@ struct ChangeFlags {
   upkeep::MemberChange change;
   std::vector<std::string> ignored;
   std::string timeout;
-  bool is_preview = false;
+  bool dry_run = false;
   bool yes = false;
   bool learner = true;
 };
@@ -40,12 +40,12 @@ void PrintChange(Console& console, const ChangeFlags& flags, const upkeep::Chang
                        {"peer_urls", member.peer_urls},
                        {"is_learner", member.is_learner},
                        {"summary", plan.summary},
-                       {"changed", plan.is_needed && !flags.is_preview},
+                       {"changed", plan.is_needed && !flags.dry_run},
                        {"settings", plan.settings}};
     console.out << DumpJson(json, 2) << "\n";
     return;
   }
-  if (plan.is_needed) console.out << (flags.is_preview ? "nothing was changed\n" : "done\n");
+  if (plan.is_needed) console.out << (flags.dry_run ? "nothing was changed\n" : "done\n");
   for (const std::string& line : plan.settings) console.verbatim() << line << "\n";
   for (const Remedy& step : plan.next_steps) console.out << step.Format(console.printer) << "\n";
 }
@@ -63,14 +63,14 @@ Status ChangeMember(Console& console, const ChangeFlags& flags, const Clock& clo
   MemberSession session(console, flags.format.format(), target, clock, timeout);
   const upkeep::MemberContext& context = session.context();
   ProgressSink& progress = context.env.progress;
-  WARDEN_ASSIGN_OR_RETURN(upkeep::Look look, upkeep::Membership(context).LookNow());
+  WARDEN_ASSIGN_OR_RETURN(upkeep::Look cluster_state, upkeep::Membership(context).LookNow());
   if (change.kind == ChangeKind::kUpdate) {
     SystemResolver resolver(clock);
-    upkeep::FindClosedUrls(look, change.peer_urls, resolver, clock, context.env.stop);
+    upkeep::FindClosedUrls(cluster_state, change.peer_urls, resolver, clock, context.env.stop);
   }
-  WARDEN_ASSIGN_OR_RETURN(upkeep::ChangePlan plan, upkeep::PlanChange(change, look));
+  WARDEN_ASSIGN_OR_RETURN(upkeep::ChangePlan plan, upkeep::PlanChange(change, cluster_state));
   progress.Step((plan.is_needed ? "plan: " : "") + plan.summary);
-  if (!flags.is_preview) {
+  if (!flags.dry_run) {
     // Scripts that were written for etcdctl have no --yes.
     if (change.kind == ChangeKind::kRemove && !flags.yes && InputIsTerminal()) {
       WARDEN_RETURN_IF_ERROR(Confirm(console, context.env.stop));
@@ -88,7 +88,7 @@ int RunChange(Console& console, const ChangeFlags& flags, const Clock& clock,
   return done.ok() ? kSuccess : FailOnFlags(console, done);
 }
 
-// `checks` are those of the guard that --ignore accepts.
+// `checks` lists the safety checks that --ignore accepts.
 Run DeclareChange(CLI::App& app, ChangeKind kind, const std::vector<std::string>& checks) {
   auto flags = std::make_shared<ChangeFlags>();
   const bool is_add = kind == ChangeKind::kAdd;
@@ -111,7 +111,7 @@ Run DeclareChange(CLI::App& app, ChangeKind kind, const std::vector<std::string>
     app.add_flag("--learner", flags->learner,
                  "For etcdctl compatibility; new members are always learners");
   }
-  app.add_flag("--dry-run", flags->is_preview, "Only check and print the change");
+  app.add_flag("--dry-run", flags->dry_run, "Only check and print the change");
   app.add_flag("--yes", flags->yes, "Skip the confirmation prompt (only `member remove` prompts)");
   if (!checks.empty()) DeclareIgnore(app, flags->ignored, checks);
   app.add_option("--timeout", flags->timeout, "How long to wait for the change to take effect")

@@ -8,7 +8,7 @@
 
 namespace warden::cli {
 
-// Leaves out the directories.
+// Returns the path below `root` of every entry that is not a directory.
 inline std::vector<std::string> ListEntryPaths(const std::vector<TreeEntry>& entries,
                                                const Files::Path& root) {
   std::vector<std::string> paths;

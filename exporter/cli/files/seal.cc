@@ -34,12 +34,12 @@ Status SealFilesOnce(Console& console, const FilesSealFlags& flags, const std::s
   std::vector<std::string> skipped;
   for (const config::ClusterConfig& cluster : clusters) {
     WARDEN_ASSIGN_OR_RETURN(const auto sealed, host_files::Seal(cluster, mode, env));
-    const std::vector<std::string> own = ListEntryPaths(sealed.entries, "/");
-    paths.insert(paths.end(), own.begin(), own.end());
+    const std::vector<std::string> cluster_paths = ListEntryPaths(sealed.entries, "/");
+    paths.insert(paths.end(), cluster_paths.begin(), cluster_paths.end());
     for (const std::string& problem : sealed.version.ListProblems()) omitted.push_back(problem);
     skipped.insert(skipped.end(), sealed.version.skipped.begin(), sealed.version.skipped.end());
   }
-  // Only in a dry run, because cron mails what a job writes to stderr.
+  // Skipped files are reported only in a dry run, because cron mails what a job writes to stderr.
   if (flags.dry_run.given() && flags.format.format() != Format::kJson) {
     for (const std::string& reason : skipped) Note(console, "skipped: " + reason);
   }

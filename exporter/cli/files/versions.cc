@@ -46,7 +46,7 @@ struct FilesExtractFlags {
   bool replaces = false;
 };
 
-// `use` has only the rights of the backup directory's owner.
+// Runs `use` with the privileges of the backup directory's owner.
 Status WithFileRepository(Console& console, const FileVersionFlags& flags,
                           const std::function<Status(const host_files::Repository&)>& use) {
   const Interruption interruption;
@@ -67,7 +67,7 @@ Status WithFileRepository(Console& console, const FileVersionFlags& flags,
   return use(repository);
 }
 
-// Earlier releases did not record the manifests, so their versions can lack some unnoticed.
+// A version without a list of manifests may be missing some without being marked incomplete.
 bool IsCompletenessKnown(const offsite::FileVersion& version) {
   return version.manifests.has_value() || !version.IsComplete();
 }

@@ -26,16 +26,17 @@ Result<std::string> ChooseConfigFile(const std::string& named, Console& console)
 }
 
 void ConfigFlags::Declare(CLI::App& app) {
-  place_ = std::make_shared<DestinationFlags>(app);
+  destination_ = std::make_shared<DestinationFlags>(app);
   DeclareConfigFile(app, file_);
   app.add_option("--cluster", cluster_, "Cluster name; required if several clusters have backups")
       ->type_name("NAME");
 }
 
 Result<config::ValidConfig> ConfigFlags::Load(Console& console) const {
-  if (has_place()) return place_->Load(console);
-  WARDEN_ASSIGN_OR_RETURN(chosen_, ChooseConfigFile(chosen_.empty() ? file_ : chosen_, console));
-  Result<config::ValidConfig> config = config::Load(chosen_);
+  if (has_place()) return destination_->Load(console);
+  WARDEN_ASSIGN_OR_RETURN(chosen_file_,
+                          ChooseConfigFile(chosen_file_.empty() ? file_ : chosen_file_, console));
+  Result<config::ValidConfig> config = config::Load(chosen_file_);
   if (config.ok() || !file_.empty()) return config;
   return config.error().AndRemedy(
       "to read backups without this configuration, use a snapshot file or --destination URL with "

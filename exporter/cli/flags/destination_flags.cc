@@ -19,8 +19,8 @@ namespace warden::cli {
 namespace {
 
 constexpr const char* kKeyFileFlag = "--key-file";
-constexpr Seconds kPlaceTime{45};
-constexpr Seconds kPlaceSilenceMax{3};
+constexpr Seconds kDestinationLoadTimeout{45};
+constexpr Seconds kWaitingNoteDelay{3};
 
 std::string FlagValue(const CLI::App& app, const char* flag) {
   const CLI::Option* option = app.get_option_no_throw(flag);
@@ -37,7 +37,8 @@ bool HasDestination(const std::string& config_file, const std::string& name) {
 
 bool HasOnlyPrivateKey(std::string_view bytes, const KeyText& keys) {
   if (keys.has_labels) return false;
-  // The other identities that age accepts. Their lines would pass for handwritten signing keys.
+  // These mark the other identity formats that age accepts. Their lines could be mistaken for
+  // handwritten signing keys.
   for (const char* mark : {"PRIVATE KEY-----", "AGE-PLUGIN-", "age-encryption.org/", "BEGIN AGE"}) {
     if (bytes.find(mark) != std::string_view::npos) return true;
   }
@@ -74,11 +75,11 @@ KeyFiles ClassifyKeyFiles(const CLI::App& app) {
 }
 
 DestinationFlags::~DestinationFlags() {
-  if (kept_.empty()) return;
-  const auto entries = files_.ListNames(kept_);
+  if (download_directory_.empty()) return;
+  const auto entries = files_.ListNames(download_directory_);
   const auto is_snapshot = [](const DirectoryEntry& each) { return each.name.ends_with(".db"); };
   if (entries.ok() && std::ranges::none_of(*entries, is_snapshot))
-    files_.RemoveTree(kept_).IgnoreError("only scratch files are left behind");
+    files_.RemoveTree(download_directory_).IgnoreError("only scratch files are left behind");
 }
 
 std::string DestinationFlags::ValueOf(const char* flag) const {
@@ -86,15 +87,15 @@ std::string DestinationFlags::ValueOf(const char* flag) const {
 }
 
 bool DestinationFlags::given() const {
-  const std::string place = ValueOf("--destination");
-  if (app_.get_option_no_throw(kKeyFileFlag) == nullptr || !setup::MayBeDestinationUrl(place))
+  const std::string destination = ValueOf("--destination");
+  if (app_.get_option_no_throw(kKeyFileFlag) == nullptr || !setup::MayBeDestinationUrl(destination))
     return false;
-  if (config_ || place.find('/') != std::string::npos) return true;
-  // The name of a destination can have a colon.
+  if (config_ || destination.find('/') != std::string::npos) return true;
+  // A configured destination's name can contain a colon too, and then takes precedence.
   PosixFiles files;
   const std::string named = ValueOf("--config.file");
   const std::string file = named.empty() ? setup::FindConfigFile(files) : named;
-  return file.empty() || !HasDestination(file, place);
+  return file.empty() || !HasDestination(file, destination);
 }
 
 std::vector<std::string> DestinationFlags::Arguments() const {
@@ -108,11 +109,13 @@ Result<config::ValidConfig> DestinationFlags::Load(Console& console) {
   const std::string key_file = ClassifyKeyFiles(app_).signing;
   WARDEN_ASSIGN_OR_RETURN(scratch_, TemporaryDirectory::Create(files_, ScratchDirectory()));
   if (keeps_snapshots_) {
-    kept_ = ScratchDirectory() / (restore::kDownloadDirectoryPrefix +
-                                  backup::MakeId(SystemClock().Now(), std::random_device()()));
-    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(kept_));
+    download_directory_ =
+        ScratchDirectory() / (restore::kDownloadDirectoryPrefix +
+                              backup::MakeId(SystemClock().Now(), std::random_device()()));
+    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(download_directory_));
   }
-  const Files::Path directory = keeps_snapshots_ ? kept_ : scratch_->path() / "backups";
+  const Files::Path directory =
+      keeps_snapshots_ ? download_directory_ : scratch_->path() / "backups";
   WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(directory));
   const CLI::Option* unproven = app_.get_option_no_throw("--unproven");
   std::string warning;
@@ -128,18 +131,20 @@ Result<config::ValidConfig> DestinationFlags::Load(Console& console) {
   if (!warning.empty()) Note(console, "warning: " + warning);
   warning.clear();
   auto loading = std::async(std::launch::async, [&] {
-    return setup::LoadDestinationConfig(options, files_,
-                                        {.at = SystemClock().Steady() + kPlaceTime, .stop = {}});
+    return setup::LoadDestinationConfig(
+        options, files_, {.at = SystemClock().Steady() + kDestinationLoadTimeout, .stop = {}});
   });
-  if (loading.wait_for(kPlaceSilenceMax) == std::future_status::timeout)
-    Note(console, "waiting for the destination, for at most " + FormatDuration(kPlaceTime));
+  if (loading.wait_for(kWaitingNoteDelay) == std::future_status::timeout)
+    Note(console,
+         "waiting for the destination, for at most " + FormatDuration(kDestinationLoadTimeout));
   WARDEN_ASSIGN_OR_RETURN(config_, loading.get());
   if (!warning.empty()) Note(console, "warning: " + warning);
   const config::ValidConfig& loaded = config_.value();
   Note(console, "using the backups of " + loaded->clusters.front().name + " at " +
                     offsite::RemoteOfUrl(ValueOf("--destination")));
   if (keeps_snapshots_)
-    Note(console, "the snapshot is saved in " + kept_.string() + "; delete it after the restore");
+    Note(console, "the snapshot is saved in " + download_directory_.string() +
+                      "; delete it after the restore");
   return loaded;
 }
 

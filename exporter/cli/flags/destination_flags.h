@@ -1,4 +1,4 @@
-// The flags --destination and --key-file, where they replace a configuration.
+// Lets --destination URL and --key-file stand in for a configuration file.
 #pragma once
 
 #include <CLI/App.hpp>
@@ -17,18 +17,19 @@ inline constexpr const char* kDestinationType = "NAME|URL";
 inline constexpr const char* kDestinationHelp =
     ": a configured name, a directory, an rclone remote or a bucket URL";
 
-// Declares --key-file unless the command has it. With it, --destination also accepts a place.
+// Declares --key-file unless the command already has it. In such a command, --destination also
+// accepts a URL or a path.
 void DeclareKeyFile(CLI::App& app);
 
 // The values of --key-file by purpose. recovery.key serves both. Empty if no file has such a key.
 struct KeyFiles {
-  std::string signing;   // authenticates the backups at a place
+  std::string signing;   // authenticates the backups at a destination
   std::string identity;  // decrypts them
 };
 KeyFiles ClassifyKeyFiles(const CLI::App& app);
 
-// Reads the flags of a command that others have declared. The backup directory of a place is
-// temporary, and lives as long as this object.
+// Builds a configuration from flags that are declared elsewhere. Its backup directory is temporary,
+// and is removed with this object.
 class DestinationFlags {
  public:
   explicit DestinationFlags(const CLI::App& app) : app_(app) {}
@@ -36,13 +37,13 @@ class DestinationFlags {
   DestinationFlags(const DestinationFlags&) = delete;
   DestinationFlags& operator=(const DestinationFlags&) = delete;
 
-  // Whether --destination is a place, and not a name of the configuration.
+  // Whether --destination is a URL or a path, rather than the name of a configured destination.
   bool given() const;
-  // The two flags for another command.
+  // Returns --destination and --key-file as arguments for a suggested command.
   std::vector<std::string> Arguments() const;
-  // The command leaves a snapshot for a later command, so the directory stays if it has one.
+  // Keeps the backup directory if it contains a snapshot, so that a later command can use it.
   void KeepSnapshots() { keeps_snapshots_ = true; }
-  // Asks the destination only once.
+  // Contacts the destination, and caches the result if that succeeds.
   Result<config::ValidConfig> Load(Console& console);
 
  private:
@@ -52,7 +53,7 @@ class DestinationFlags {
   bool keeps_snapshots_ = false;
   PosixFiles files_;
   std::unique_ptr<TemporaryDirectory> scratch_;
-  Files::Path kept_;
+  Files::Path download_directory_;
   std::optional<config::ValidConfig> config_;
 };
 

@@ -19,14 +19,14 @@ void DryRunFlag::Report(Console& console, Format format, const std::string& done
 
 int DryRunFlag::PreviewSnapshot(Console& console, Format format,
                                 const Result<std::vector<snapshot::Source>>& sources,
-                                const std::string& place, bool of_all_members) const {
+                                const std::string& path, bool of_all_members) const {
   if (!sources.ok()) return Fail(console, kFailed, sources.error());
   std::vector<std::string> urls;
   for (const snapshot::Source& source : *sources) {
     if (urls.empty() || of_all_members) urls.push_back(source.endpoint.url);
   }
-  Report(console, format, "", "save a snapshot of " + Join(urls, ", ") + " to " + place,
-         {{"endpoints", urls}, {"path", place}});
+  Report(console, format, "", "save a snapshot of " + Join(urls, ", ") + " to " + path,
+         {{"endpoints", urls}, {"path", path}});
   return kSuccess;
 }
 

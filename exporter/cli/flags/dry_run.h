@@ -1,4 +1,4 @@
-// The flag --dry-run, and the one line with which small commands end.
+// Declares --dry-run, and prints the one-line result of simple commands.
 #pragma once
 
 #include <CLI/App.hpp>
@@ -12,18 +12,18 @@ namespace warden::cli {
 
 class DryRunFlag {
  public:
-  // `preview` is what the command does with the flag: "Find the backup".
+  // `preview` is the help text for what a dry run does, such as "Find the backup".
   void Declare(CLI::App& app, const std::string& preview);
   bool given() const { return given_; }
 
-  // Prints `done`, or in a dry run what the command would do: `action` continues "would". `json`
-  // is an object, which gets the field "dry_run".
+  // Prints `done`, or "would" and `action` in a dry run. `json` must be an object, to which the
+  // field "dry_run" is added.
   void Report(Console& console, Format format, const std::string& done, const std::string& action,
               Json json) const;
-  // Prints from which member a snapshot would be saved into `place`; returns the exit code.
+  // Prints which members' snapshots would be saved to `path`. Returns the exit code.
   int PreviewSnapshot(Console& console, Format format,
-                      const Result<std::vector<snapshot::Source>>& sources,
-                      const std::string& place, bool of_all_members) const;
+                      const Result<std::vector<snapshot::Source>>& sources, const std::string& path,
+                      bool of_all_members) const;
 
  private:
   bool given_ = false;

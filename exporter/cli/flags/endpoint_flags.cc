@@ -45,7 +45,7 @@ void EndpointFlags::Declare(CLI::App& app) {
 }
 
 std::string EndpointFlags::FindTyped() const {
-  // The parse order has the flags of the command line, and not those of the environment.
+  // parse_order() lists only flags from the command line, not those set through the environment.
   for (const CLI::Option* option : app_->parse_order()) {
     if (std::ranges::count(options_, option) > 0) return option->get_name();
   }
@@ -56,7 +56,7 @@ setup::TargetFlags EndpointFlags::Read() const {
   setup::TargetFlags flags{.etcdctl = ParseConnection(), .typed = FindTyped()};
   if (!user_.empty()) flags.user = ParseUser();
   flags.has_endpoints = app_->count("--endpoints") > 0 || !GetVariable(kSrvVariable).empty();
-  // A switch that has its default value says nothing about the cluster.
+  // A boolean flag at its default value does not count as a TLS setting.
   flags.has_tls = insecure_skip_tls_verify_ || !insecure_transport_ ||
                   app_->count("--cacert") + app_->count("--cert") + app_->count("--key") > 0;
   return flags;
@@ -70,7 +70,7 @@ Result<config::ClusterConfig> EndpointFlags::ParseConnection() const {
     cluster.tls.insecure_skip_verify = true;
     cluster.tls.ca_file.clear();
   }
-  // As etcdctl does: an endpoint without a scheme is dialled with TLS if TLS files are given.
+  // As in etcdctl, an endpoint without a scheme uses TLS if TLS files are given.
   const bool prefer_tls = !ca_cert_.empty() || !cert_.empty() || !insecure_transport_;
   std::vector<std::string> urls;
   for (const std::string& each : endpoints_) {

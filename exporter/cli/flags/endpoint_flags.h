@@ -1,4 +1,4 @@
-// The flags and variables of etcdctl that say where a cluster is, and how to log in.
+// Reads etcdctl's flags and environment variables for endpoints, TLS and authentication.
 #pragma once
 
 #include <CLI/App.hpp>
@@ -15,10 +15,10 @@ namespace warden::cli {
 
 class EndpointFlags {
  public:
-  // The object outlives the parsing.
+  // This object must stay alive until `app` has been parsed.
   void Declare(CLI::App& app);
 
-  // The name of one of these flags that is on the command line; empty if there is none.
+  // Returns the first of these flags on the command line, or an empty string if there is none.
   std::string FindTyped() const;
   setup::TargetFlags Read() const;
   // Resolves the target of a command that has no configuration file.
@@ -36,7 +36,7 @@ class EndpointFlags {
   std::string key_;
   std::string user_;
   std::string password_;
-  bool insecure_transport_ = true;  // an endpoint without a scheme is dialled in plain text
+  bool insecure_transport_ = true;  // endpoints without a scheme use plaintext
   bool insecure_skip_tls_verify_ = false;
 };
 
@@ -45,8 +45,8 @@ Result<setup::Target> ResolveTarget(const setup::TargetFlags& flags,
                                     const std::string& default_config, const Clock& clock,
                                     Console& console);
 
-// Accepts the flags that every command of etcdctl has and that this command lacks. They have no
-// effect, and are not in the help. Call it after the other flags are declared.
+// Accepts the global etcdctl flags that this command lacks. They have no effect and are
+// hidden from the help. Call it after the other flags are declared.
 void AcceptEtcdctlFlags(CLI::App& app);
 
 }  // namespace warden::cli

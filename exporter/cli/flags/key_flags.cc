@@ -116,7 +116,7 @@ void BeforeFlags::Declare(CLI::App& app, const std::string& action) {
 }
 
 Status PastSource::Finish(const history::ChangeLog& log) {
-  for (const std::string& remark : log.remarks()) Note(command.console(), remark);
+  for (const std::string& note : log.remarks()) Note(command.console(), note);
   return log.damage();
 }
 

@@ -1,4 +1,4 @@
-// The flags of the commands that look into the past of keys.
+// Flags shared by the `keys` commands, which read the history of keys.
 #pragma once
 
 #include <CLI/App.hpp>
@@ -17,9 +17,9 @@ namespace warden::cli {
 // The arguments KEY, and the flags --prefix, --namespace, --all-namespaces and --etcd-prefix.
 class SelectorFlags {
  public:
-  // `action` is what the command does with the keys: "Show".
+  // `action` is the verb for the help texts, such as "Show".
   void Declare(CLI::App& app, const std::string& action);
-  // kInvalidArgument: a name is empty.
+  // Fails with kInvalidArgument if a name or prefix is empty, or if -A has no resource type.
   Result<kubernetes::Selector> Read() const;
 
  private:
@@ -51,11 +51,11 @@ class ShowFlags {
   history::ShowOptions options_;
 };
 
-// --since, --until and their forms with revisions.
+// Declares --since, --until, --since-revision and --until-revision.
 void DeclarePeriod(CLI::App& app, history::Period& period, const std::string& since_help);
 
 void DeclareLimit(CLI::App& app, std::size_t& limit, const std::string& help);
-// The flags that name a state by what came after it.
+// The flags that select the state just before an incident, a deletion or a change.
 struct BeforeFlags {
   // Declare them after --at-time and --at-revision.
   void Declare(CLI::App& app, const std::string& action);
@@ -66,11 +66,12 @@ struct BeforeFlags {
   bool change = false;
 };
 
-// Where the past is, and what is needed to read it. Make it before any thread.
+// The snapshot or archive to read history from, and the environment for reading it. Create it
+// before starting any thread, because it sets up signal handling.
 struct PastSource {
   explicit PastSource(Console& console) : command(console) {}
   Env env() { return command.env(interruption.token()); }
-  // Notes the remarks of the log, and returns its damage.
+  // Prints the log's notes, and returns an error if part of the log was corrupt.
   Status Finish(const history::ChangeLog& log);
 
   const Interruption interruption;

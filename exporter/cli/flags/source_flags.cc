@@ -10,7 +10,7 @@ namespace warden::cli {
 namespace {
 
 std::string CheckIsRevision(const std::string& text) {
-  constexpr std::size_t kDigitsMax = 18;  // of any number of 64 bits
+  constexpr std::size_t kDigitsMax = 18;  // so that the number always fits in an int64
   const bool is_number = !text.empty() && text.size() <= kDigitsMax &&
                          text.find_first_not_of("0123456789") == std::string::npos;
   const bool is_zero = text.find_first_not_of('0') == std::string::npos;
@@ -100,14 +100,14 @@ Result<recovery_point::RecoveryPoint> ReadFlags::Open(const std::string& name, C
   WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config_.Load(command.console()));
   WARDEN_ASSIGN_OR_RETURN(request.cluster, BackupCluster(*config, config_.cluster()));
   if (from_.empty()) return recovery_point::Open(request, command.env());
-  const Interruption interruption;  // the downloads are removed
+  const Interruption interruption;  // so that Ctrl-C removes the downloads
   return recovery_point::Open(request, command.env(interruption.token()));
 }
 
 Result<history::State> ReadFlags::OpenState(const std::string& name, CommandEnv& command,
                                             const Use& use) const {
   Result<recovery_point::RecoveryPoint> point = Open(name, command, use);
-  // A file that is no snapshot is no wrong usage.
+  // A file that is not a snapshot is a failure, not a usage error.
   if (!point.ok()) return point.error().WithCode(Code::kFailedPrecondition);
   WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision,
                           point->FindRevision(command.env(), BackupDirectory(command.console())));

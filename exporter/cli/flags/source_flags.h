@@ -1,4 +1,4 @@
-// The flags that say how a snapshot is opened, and which of its states is meant.
+// Flags that select a snapshot or backup, and the point in time to read from it.
 #pragma once
 
 #include <CLI/App.hpp>
@@ -28,18 +28,18 @@ class IdentityFlag {
 // The flags --at-revision and --at-time.
 class MomentFlags {
  public:
-  // `action` is what the command does with the state: "Restore".
+  // `action` is the verb for the help texts, such as "Restore".
   void Declare(CLI::App& app, const std::string& action);
   const recovery_point::RecoveryTarget& target() const { return target_; }
-  // kInvalidArgument: both flags were given.
+  // Fails with kInvalidArgument if both flags were given.
   Status Check() const { return target_.Parse().status(); }
 
  private:
   recovery_point::RecoveryTarget target_;
 };
 
-// The flags of the commands that read a state: the moment, the configuration that knows the backups
-// and the archive, and the identity.
+// The flags of commands that read a snapshot: the point in time, the configuration that locates the
+// backups and the archive, and the decryption key.
 class ReadFlags {
  public:
   void Declare(CLI::App& app, const std::string& action);
@@ -49,11 +49,11 @@ class ReadFlags {
     bool with_target = true;
     bool opens_keys = true;
   };
-  // `name` is a file; or the id of a backup or "latest", unless a file has this name.
-  // kInvalidArgument is about the flags.
+  // `name` is a file, a backup ID or "latest". An existing file takes precedence. kInvalidArgument
+  // indicates a usage error.
   Result<recovery_point::RecoveryPoint> Open(const std::string& name, CommandEnv& command,
                                              const Use& use) const;
-  // As Open, and finds the revision. The digest is computed while the caller reads the keys.
+  // Like Open, but also resolves the revision. The digest is computed while the caller reads keys.
   Result<history::State> OpenState(const std::string& name, CommandEnv& command,
                                    const Use& use) const;
 
@@ -68,12 +68,12 @@ class ReadFlags {
   IdentityFlag identity_;
 };
 
-// Finds the state of the request and stores nothing. Returns its name, for a dry run.
+// For a dry run: resolves the request without storing anything, and returns the source's name.
 Result<std::string> PreviewState(const recovery_point::Request& request, const Env& env);
 
 CLI::Option* DeclareRevision(CLI::App& app, const std::string& flag,
                              std::optional<std::int64_t>& revision, const std::string& help);
-// The flags --destination, --key-file and --unproven of the commands that read.
+// Declares --destination, --key-file and --unproven for commands that read backups.
 void DeclareDestination(CLI::App& app, std::string& destination, bool& unproven);
 
 // For the `transform` of an option with a number, because CLI11 reads "041" as an octal number.

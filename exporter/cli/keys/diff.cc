@@ -29,13 +29,16 @@ Result<Patches> MakePatches(const KeyChanges& changes, const history::State& bef
   if (changes.empty()) return patches;
   kubernetes::Selector changed;
   for (const auto& each : changes) changed.names.insert(each.first);
-  WARDEN_ASSIGN_OR_RETURN(const history::Values old, history::ReadValues(before, changed, stop));
-  WARDEN_ASSIGN_OR_RETURN(const history::Values now, history::ReadValues(after, changed, stop));
+  WARDEN_ASSIGN_OR_RETURN(const history::Values old_values,
+                          history::ReadValues(before, changed, stop));
+  WARDEN_ASSIGN_OR_RETURN(const history::Values new_values,
+                          history::ReadValues(after, changed, stop));
   for (const std::string& key : changed.names) {
-    const auto in = [&](const history::Values& values) {
+    const auto find_in = [&](const history::Values& values) {
       return values.contains(key) ? &values.at(key) : nullptr;
     };
-    patches.emplace(key, history::DiffValues(key, in(old), in(now), options));
+    patches.emplace(key,
+                    history::DiffValues(key, find_in(old_values), find_in(new_values), options));
   }
   return patches;
 }
@@ -86,14 +89,14 @@ Status RunKeysDiff(Console& console, const KeysDiffFlags& flags) {
   Note(console, "comparing " + before.Name() + " with " + after.Name());
   WARDEN_ASSIGN_OR_RETURN(const KeyChanges changes,
                           history::DiffStates(before, after, selector, env.stop));
-  // A key without a change is in both states.
+  // An unchanged key exists in both states, so checking the later state is enough.
   kubernetes::NameCheck names(selector);
   for (const auto& each : changes) names.See(each.first);
   WARDEN_RETURN_IF_ERROR(history::CheckNames(after, std::move(names), env.stop));
-  const bool is_one = changes.size() == 1 && selector.names.size() == 1 &&
-                      (selector.type.empty() || changes.begin()->first.starts_with('/'));
+  const bool is_single_key = changes.size() == 1 && selector.names.size() == 1 &&
+                             (selector.type.empty() || changes.begin()->first.starts_with('/'));
   Patches patches;
-  if (flags.patch || is_one) {
+  if (flags.patch || is_single_key) {
     WARDEN_ASSIGN_OR_RETURN(patches, MakePatches(changes, before, after, options, env.stop));
   }
   if (changes.empty()) Note(console, "no selected key differs, or no key matches the selection");

@@ -122,7 +122,8 @@ void PrintEvents(Console& console, const KeysHistoryFlags& flags, const history:
   if (is_latest_timeline) SuggestRestore(console, flags, found.events);
 }
 
-// Every object exists again. Replacements can lack data, so at least one must be an original.
+// Whether every deleted object exists again. Objects that controllers recreated can lack data, so
+// at least one must have been restored.
 bool IsResolved(const deletions::DeletionIncident& incident) {
   return !incident.tenant.empty() && !incident.is_unfinished && incident.restored > 0 &&
          incident.deleted_again == 0 && incident.missing == 0;
@@ -130,14 +131,14 @@ bool IsResolved(const deletions::DeletionIncident& incident) {
 
 Json IncidentToJson(const deletions::DeletionIncident& incident, bool has_times,
                     const std::string& command) {
-  const auto known = [&](WallTime at) {
+  const auto time_if_known = [&](WallTime at) {
     return TimeOrNull(has_times ? std::optional(at) : std::nullopt);
   };
   Json prefixes = Json::object();
   for (const auto& [prefix, each] : incident.resources) prefixes[prefix] = each.keys;
   return {{"id", incident.id},
-          {"began", known(incident.began)},
-          {"ended", known(incident.ended)},
+          {"began", time_if_known(incident.began)},
+          {"ended", time_if_known(incident.ended)},
           {"description", incident.Describe()},
           {"keys", incident.keys},
           {"restored", incident.restored},
@@ -152,7 +153,7 @@ Json IncidentToJson(const deletions::DeletionIncident& incident, bool has_times,
           {"command", command}};
 }
 
-// The table has the heaviest incidents first. JSON has them in the order of time.
+// The table lists the most severe incidents first, and JSON lists them chronologically.
 void PrintIncidents(Console& console, const KeysHistoryFlags& flags, bool has_selection,
                     history::Incidents incidents) {
   const Format format = flags.format.format();
@@ -216,9 +217,9 @@ Status RunKeysHistory(Console& console, const KeysHistoryFlags& flags) {
     PrintEvents(console, flags, events, log->is_latest_timeline());
     for (const history::Event& each : events.events) names.See(each.key);
   }
-  Status named = history::CheckNames(*log, std::move(names));
+  Status name_check = history::CheckNames(*log, std::move(names));
   WARDEN_RETURN_IF_ERROR(source->Finish(*log));
-  return named;
+  return name_check;
 }
 
 }  // namespace

@@ -14,7 +14,7 @@ Status CheckAllFound(const kubernetes::Selector& selector, const history::Values
   for (const auto& each : values) check.See(each.first);
   const std::string missing = check.Missing();
   if (missing.empty() && !values.empty()) return {};
-  // The search in the whole state finds the nearest names.
+  // Searching the whole state lets the error suggest similar names.
   WARDEN_RETURN_IF_ERROR(history::CheckNames(state, kubernetes::NameCheck(selector), stop)
                              .AndRemedy("for deleted keys, add --before-deletion"));
   return {Code::kNotFound,

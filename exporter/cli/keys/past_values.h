@@ -19,7 +19,7 @@ struct PastValueFlags {
   PastFlags past;
   ConfigFlags config;
 
-  // `action` is what the command does with the keys: "Show".
+  // `action` is the verb for the help texts, such as "Show".
   void Declare(CLI::App& app, const std::string& action);
 };
 

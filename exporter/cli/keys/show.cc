@@ -1,4 +1,4 @@
-// `keys show`: prints the values that keys had, and objects of Kubernetes as kubectl does.
+// `keys show`: prints past values of keys, formatting Kubernetes objects as kubectl does.
 #include <memory>
 #include <ostream>
 #include <utility>
@@ -41,7 +41,7 @@ Status PrintShown(Console& console, Format format, const history::Values& values
       Note(console, shown.error().message());
       continue;
     }
-    for (const std::string& remark : shown->remarks) Note(console, Join({name, remark}, ": "));
+    for (const std::string& note : shown->remarks) Note(console, Join({name, note}, ": "));
     if (values.size() == 1 && !shown->object && format != Format::kJson) {
       console.bytes() << shown->bytes;
       if (console.is_screen() && !shown->bytes.ends_with('\n')) console.bytes() << "\n";

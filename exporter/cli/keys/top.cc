@@ -1,4 +1,4 @@
-// `keys top`: what is written most, and what takes the space.
+// `keys top`: shows which keys are written most often, or use the most space.
 #include <CLI/Validators.hpp>
 #include <memory>
 
@@ -87,9 +87,10 @@ Status CountLive(Console& console, const KeysTopFlags& flags, history::UsageTabl
   return history::CountLiveChanges(target.options, duration, source.env(), table);
 }
 
-// An assembled state has other old values than etcd had, so the default is the newest backup.
-Status CountStored(PastSource& source, const KeysTopFlags& flags, kubernetes::Selector& selector,
-                   history::UsageTable& table) {
+// A snapshot assembled from the archive does not have the same old revisions that etcd had, so the
+// default is the newest backup.
+Status CountSnapshotSpace(PastSource& source, const KeysTopFlags& flags,
+                          kubernetes::Selector& selector, history::UsageTable& table) {
   recovery_point::Request request = source.request;
   request.target = flags.period.until;
   request.prefers_backup = true;
@@ -117,15 +118,15 @@ Status RunKeysTop(Console& console, const KeysTopFlags& flags) {
   } else {
     WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, flags.connection.config()));
     if (flags.space) {
-      WARDEN_RETURN_IF_ERROR(CountStored(*source, flags, selector, table));
+      WARDEN_RETURN_IF_ERROR(CountSnapshotSpace(*source, flags, selector, table));
     } else {
       WARDEN_ASSIGN_OR_RETURN(const auto log,
                               history::OpenChangeLog(source->request, flags.period, source->env()));
       WARDEN_RETURN_IF_ERROR(history::DefineTypes(*log, {}, selector));
       WARDEN_RETURN_IF_ERROR(history::CountChanges(*log, table));
-      const Status named = history::CheckNames(*log, kubernetes::NameCheck(selector));
+      const Status name_check = history::CheckNames(*log, kubernetes::NameCheck(selector));
       damage = source->Finish(*log);
-      if (damage.ok()) WARDEN_RETURN_IF_ERROR(named);
+      if (damage.ok()) WARDEN_RETURN_IF_ERROR(name_check);
     }
   }
   PrintUsage(console, flags, table);

@@ -17,7 +17,7 @@ namespace warden::cli {
 // All output must pass through out() and err(), which erase the line first. Thread-safe.
 class ActivityLine {
  public:
-  // The arguments outlive it.
+  // The arguments must outlive this object.
   ActivityLine(std::streambuf& out, std::streambuf& err, const Clock& clock)
       : clock_(clock), terminal_(err), out_(*this, out), err_(*this, err) {}
   ~ActivityLine();

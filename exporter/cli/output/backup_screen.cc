@@ -36,18 +36,18 @@ std::string DescribeCopiesOf(const BackupListing& listing, const std::string& id
 
 Row ToBackupRow(const Console& console, const BackupListing& listing,
                 const backup::Manifest& backup, WallTime now) {
-  std::string confirmed = "file only";
+  std::string verification = "file only";
   if (backup.verification_level >= static_cast<int>(snapshot::Level::kAttested)) {
-    confirmed = "by quorum";
+    verification = "by quorum";
   } else if (backup.verification_level < static_cast<int>(snapshot::Level::kMeaning)) {
-    confirmed = "checksum only";
+    verification = "checksum only";
   }
-  if (!backup.quarantined.empty()) confirmed = "QUARANTINED";
+  if (!backup.quarantined.empty()) verification = "QUARANTINED";
   return {console.is_verbose ? backup.id : ShortId(backup.id),
           FormatTime(backup.created),
           FormatBytes(backup.stored ? backup.stored->size_bytes : backup.size_bytes),
           backup.local.form == backup::LocalForm::kPlain ? "" : backup::FormName(backup.local.form),
-          confirmed,
+          verification,
           DescribeCopiesOf(listing, backup.id),
           console.is_verbose ? backup.member_name : "",
           console.is_verbose ? backup.backup_class : "",
@@ -75,7 +75,7 @@ std::string SummarizeListing(const BackupListing& listing, WallTime now) {
   return text + "\n";
 }
 
-// Returns the line that tells of the rows that it has removed.
+// Truncates the table unless the console is verbose. Returns a line that counts the omitted rows.
 std::string KeepFirstRows(const Console& console, Table& table, const std::string& noun) {
   if (console.is_verbose || table.rows.size() <= kRowsShown) return "";
   const std::size_t more = table.rows.size() - kRowsShown;
@@ -96,29 +96,29 @@ std::string FormatBackupLegend(const Console& console, const BackupListing& list
   return text.empty() ? "" : "\n" + text;
 }
 
-std::string NameDrilled(const drill::DrillReceipt& receipt) {
-  if (receipt.backup_id.empty()) return "a backup";
-  const std::string name = "backup " + ShortId(receipt.backup_id);
-  return receipt.destination.empty() ? name : name + " from " + receipt.destination;
+std::string DescribeDrilledBackup(const drill::DrillReceipt& report) {
+  if (report.backup_id.empty()) return "a backup";
+  const std::string name = "backup " + ShortId(report.backup_id);
+  return report.destination.empty() ? name : name + " from " + report.destination;
 }
 
-std::string SummarizeDrill(const drill::DrillReceipt& receipt) {
-  if (receipt.failed()) return "Drill of " + NameDrilled(receipt) + " FAILED.";
-  if (receipt.is_files_only()) {
-    return "The files of " + NameDrilled(receipt) +
+std::string SummarizeDrill(const drill::DrillReceipt& report) {
+  if (report.failed()) return "Drill of " + DescribeDrilledBackup(report) + " FAILED.";
+  if (report.is_files_only()) {
+    return "The files of " + DescribeDrilledBackup(report) +
            " are intact, but starting etcd was NOT TESTED.";
   }
-  std::string text = "Drill passed: restored " + NameDrilled(receipt);
+  std::string text = "Drill passed: restored " + DescribeDrilledBackup(report);
   const bool has_replayed = std::ranges::any_of(
-      receipt.steps, [](const Finding& step) { return step.subject == "archive"; });
-  if (has_replayed && receipt.revision) {
-    text += fmt::format(" plus archived changes to revision {}", *receipt.revision);
+      report.steps, [](const Finding& step) { return step.subject == "archive"; });
+  if (has_replayed && report.revision) {
+    text += fmt::format(" plus archived changes to revision {}", *report.revision);
   }
-  if (receipt.restore_duration) text += " in " + Elapsed(*receipt.restore_duration);
-  text += ".\netcd " + receipt.etcd_version + " started";
-  if (receipt.keys) text += " with " + Count(*receipt.keys, "key");
-  if (receipt.hash_compared.value_or(false)) return text + " and a matching hash.";
-  return text + ". The hash was not compared: " + receipt.hash_not_compared_reason + ".";
+  if (report.restore_duration) text += " in " + Elapsed(*report.restore_duration);
+  text += ".\netcd " + report.etcd_version + " started";
+  if (report.keys) text += " with " + Count(*report.keys, "key");
+  if (report.hash_compared.value_or(false)) return text + " and a matching hash.";
+  return text + ". The hash was not compared: " + report.hash_not_compared_reason + ".";
 }
 
 }  // namespace
@@ -144,25 +144,25 @@ std::string DescribeOrigin(const backup::Manifest& backup) {
 
 std::string DescribePins(const backup::Manifest& backup, WallTime now) {
   std::vector<std::string> pins;
-  for (const backup::Hold& hold : backup.holds) {
-    if (!hold.IsActive(now)) continue;
-    if (!hold.reason.empty()) {
-      pins.push_back(hold.reason);
-    } else if (hold.by != "manual") {
-      pins.push_back("by " + hold.by);
+  for (const backup::Hold& pin : backup.holds) {
+    if (!pin.IsActive(now)) continue;
+    if (!pin.reason.empty()) {
+      pins.push_back(pin.reason);
+    } else if (pin.by != "manual") {
+      pins.push_back("by " + pin.by);
     } else {
-      pins.push_back(hold.until ? "until " + FormatTime(*hold.until) : "indefinitely");
+      pins.push_back(pin.until ? "until " + FormatTime(*pin.until) : "indefinitely");
     }
   }
   return Join(pins, "; ");
 }
 
 std::string FormatBackupList(const Console& console, const BackupListing& listing, WallTime now) {
-  std::string remarks;
-  for (const std::string& remark : listing.remarks) remarks += remark + "\n";
+  std::string notes;
+  for (const std::string& note : listing.remarks) notes += note + "\n";
   if (listing.backups.empty()) {
     const char* label = listing.copies ? "To take one: " : "To scan the destination: ";
-    return fmt::format("{} has no backups.\n{}\n{}\n", listing.owner, remarks,
+    return fmt::format("{} has no backups.\n{}\n{}\n", listing.owner, notes,
                        WrapCommand(label, console.printer(listing.if_empty), console.columns));
   }
   Table table{.header = {"ID", "TAKEN", "SIZE", "STORED", "VERIFIED", "COPIES", "MEMBER", "CLASS",
@@ -179,41 +179,41 @@ std::string FormatBackupList(const Console& console, const BackupListing& listin
   for (const std::string& name : listing.unknown_destinations) {
     text += "The copies at " + name + " are UNKNOWN: the local index cannot be read.\n";
   }
-  return text + remarks + "\n" + FormatColumns(table, console.columns) +
+  return text + notes + "\n" + FormatColumns(table, console.columns) +
          FormatBackupLegend(console, listing, table.rows.size()) + more;
 }
 
-std::string FormatDrill(const Console& console, const drill::DrillReceipt& receipt) {
-  std::string text = SummarizeDrill(receipt) + "\n";
-  if (!receipt.failed() && !console.is_verbose) return text;
+std::string FormatDrill(const Console& console, const drill::DrillReceipt& report) {
+  std::string text = SummarizeDrill(report) + "\n";
+  if (!report.failed() && !console.is_verbose) return text;
   Table steps{.header = {"STEP", "RESULT", "TOOK", "DETAILS"}, .rows = {}};
-  for (const Finding& step : receipt.steps) {
+  for (const Finding& step : report.steps) {
     steps.rows.push_back(
         {step.subject, step.ok() ? "ok" : "FAILED", Elapsed(step.took), step.found});
   }
   return text + "\n" + FormatColumns(steps, console.columns);
 }
 
-std::string FormatDrills(const Console& console, const std::vector<drill::DrillReceipt>& receipts,
+std::string FormatDrills(const Console& console, const std::vector<drill::DrillReceipt>& reports,
                          WallTime now) {
-  if (receipts.empty()) {
+  if (reports.empty()) {
     return fmt::format(
         "No drills have run yet.\n\n{}\n",
         WrapCommand("To test a restore: ", console.printer({"drill"}), console.columns));
   }
-  const auto describe = [](const drill::DrillReceipt& receipt) -> std::string {
-    if (receipt.failed()) return "FAILED: " + receipt.failed_step + ": " + receipt.error;
-    return receipt.is_files_only() ? "only the files were verified" : "ok";
+  const auto describe = [](const drill::DrillReceipt& report) -> std::string {
+    if (report.failed()) return "FAILED: " + report.failed_step + ": " + report.error;
+    return report.is_files_only() ? "only the files were verified" : "ok";
   };
   Table table{.header = {"ENDED", "BACKUP", "FROM", "ETCD", "RESTORED IN", "RESULT"}, .rows = {}};
-  for (const drill::DrillReceipt& each : receipts) {
+  for (const drill::DrillReceipt& each : reports) {
     table.rows.push_back(
         {FormatTime(each.finished), ShortId(each.backup_id), each.destination, each.etcd_version,
          each.restore_duration ? Elapsed(*each.restore_duration) : "", describe(each)});
   }
   const std::string more = KeepFirstRows(console, table, "drill");
-  return "The last drill ended " + Relative(receipts.front().finished, now) + ": " +
-         describe(receipts.front()) + ".\n\n" + FormatColumns(table, console.columns) + more;
+  return "The last drill ended " + Relative(reports.front().finished, now) + ": " +
+         describe(reports.front()) + ".\n\n" + FormatColumns(table, console.columns) + more;
 }
 
 }  // namespace warden::cli

@@ -1,4 +1,4 @@
-// How a terminal shows backups and drills. Pure.
+// Formats backups and drill reports for a terminal, without any I/O.
 #pragma once
 
 #include <cstddef>
@@ -12,22 +12,22 @@
 
 namespace warden::cli {
 
-// The random end of an id, which commands accept for the id.
+// Returns the random suffix of a backup ID, which commands accept in place of the full ID.
 std::string ShortId(const std::string& id);
 
-// "hash verified by a quorum", or how far a snapshot of that level was checked without one.
+// Describes a verification level, such as "hash verified by a quorum".
 std::string DescribeChecks(int level, const snapshot::Attestation& attestation);
 
-// "manual", "assembled", or what triggered the backup.
+// Returns "manual", "assembled", or what triggered the backup.
 std::string DescribeOrigin(const backup::Manifest& backup);
 
-// Why the backup is kept from retention; empty: it is not.
+// Describes the active pins, or returns an empty string if there are none.
 std::string DescribePins(const backup::Manifest& backup, WallTime now);
 
 struct BackupListing {
   std::string owner;                      // "Cluster prod", "Destination offsite"
   std::vector<backup::Manifest> backups;  // the newest first
-  // The destinations of each backup, by its id; nullopt: the list is that of a destination.
+  // The destinations that have a copy, by backup ID. Unset when a destination is being listed.
   std::optional<std::map<std::string, std::vector<std::string>>> copies = {};
   std::vector<std::string> unknown_destinations = {};  // their records cannot be read
   Invocation if_empty = {"backup take"};
@@ -37,9 +37,9 @@ struct BackupListing {
 };
 std::string FormatBackupList(const Console& console, const BackupListing& listing, WallTime now);
 
-// The sentences about one drill, and its steps if it has failed or the console is verbose.
-std::string FormatDrill(const Console& console, const drill::DrillReceipt& receipt);
-std::string FormatDrills(const Console& console, const std::vector<drill::DrillReceipt>& receipts,
+// Summarizes one drill, and lists its steps if it failed or the console is verbose.
+std::string FormatDrill(const Console& console, const drill::DrillReceipt& report);
+std::string FormatDrills(const Console& console, const std::vector<drill::DrillReceipt>& reports,
                          WallTime now);
 
 }  // namespace warden::cli

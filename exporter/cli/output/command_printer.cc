@@ -38,7 +38,7 @@ struct TargetCopier {
   Invocation& invocation;
 
   // sudo drops the environment, and a recovery is often continued from another shell.
-  bool SpellsVariables() const { return invocation.needs_root || running.get_name() == "recover"; }
+  bool ExpandsVariables() const { return invocation.needs_root || running.get_name() == "recover"; }
 
   bool Accepts(const std::string& name) const { return FindUsedOption(suggested, name) != nullptr; }
 
@@ -56,7 +56,7 @@ struct TargetCopier {
     const bool is_typed = std::ranges::count(running.parse_order(), option) > 0;
     if (is_typed) return option->results();
     // $ETCDCTL_USER can hold the password, and a workload does not use this host's variables.
-    if (!SpellsVariables() || name == "--user" || option->count() == 0) return {};
+    if (!ExpandsVariables() || name == "--user" || option->count() == 0) return {};
     return Given("workload").empty() ? option->results() : std::vector<std::string>();
   }
 
@@ -146,10 +146,10 @@ struct TargetCopier {
     }
 
     // A configuration overrides etcdctl's variables, and cannot be combined with its flags.
-    const bool names_configured =
+    const bool uses_cluster_name =
         !cluster.empty() && !uses_destination && invocation.command != "init";
-    if (!uses_workload && !uses_destination) CopyConfigVariable(names_configured);
-    if (!names_configured && !Has("--config.file") && Given("--config.file").empty()) {
+    if (!uses_workload && !uses_destination) CopyConfigVariable(uses_cluster_name);
+    if (!uses_cluster_name && !Has("--config.file") && Given("--config.file").empty()) {
       const bool uses_endpoints = CopyEndpoints();
       const bool is_selected = (uses_workload && Accepts("workload")) ||
                                (uses_destination && AcceptsUrl()) || Has("--endpoints");
@@ -167,12 +167,12 @@ struct TargetCopier {
     if (uses_ssh) CopySsh();
   }
 
-  void CopyConfigVariable(bool names_configured) {
+  void CopyConfigVariable(bool uses_cluster_name) {
     const std::string file = GetVariable(setup::kConfigVariable);
-    if (file.empty() || !SpellsVariables() || Has("--endpoints")) return;
+    if (file.empty() || !ExpandsVariables() || Has("--endpoints")) return;
     // Without --cluster, etcdctl's flags outrank the variable.
     for (const char* flag : {"--endpoints", "--cacert", "--cert"}) {
-      if (!names_configured && !Given(flag).empty()) return;
+      if (!uses_cluster_name && !Given(flag).empty()) return;
     }
     // A login can be combined with the variable, but not with the flag.
     const CLI::Option* user = FindUsedOption(running, "--user");
@@ -192,8 +192,8 @@ struct TargetCopier {
   void CopySsh() {
     for (const std::string& host : Given("--host")) {
       const std::string member = host.substr(0, host.find('=') + 1);
-      const auto names_member = [&](const std::string& word) { return word.starts_with(member); };
-      if (!Accepts("--host") || std::ranges::any_of(invocation.arguments, names_member)) continue;
+      const auto is_for_member = [&](const std::string& word) { return word.starts_with(member); };
+      if (!Accepts("--host") || std::ranges::any_of(invocation.arguments, is_for_member)) continue;
       invocation.arguments.insert(invocation.arguments.end(), {"--host", host});
     }
     Copy({"--ssh-config"});

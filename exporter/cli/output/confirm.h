@@ -1,4 +1,4 @@
-// The question and the flag --ignore of the commands that change the members of a cluster.
+// The confirmation prompt and the --ignore flag of commands that make risky changes.
 #pragma once
 
 #include <CLI/App.hpp>

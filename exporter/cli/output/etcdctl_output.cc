@@ -24,11 +24,11 @@ void EtcdctlOutput::AddField(std::string_view name, const Json& value) {
   fields += "\"" + std::string(name) + "\" : " + DumpJson(value) + "\n";
 }
 
-void EtcdctlOutput::AddFields(const AnswerHeader& answer) {
-  AddField("ClusterID", answer.cluster_id);
-  AddField("MemberID", answer.member_id);
-  if (answer.revision != 0) AddField("Revision", answer.revision);
-  AddField("RaftTerm", answer.raft_term);
+void EtcdctlOutput::AddFields(const AnswerHeader& response) {
+  AddField("ClusterID", response.cluster_id);
+  AddField("MemberID", response.member_id);
+  if (response.revision != 0) AddField("Revision", response.revision);
+  AddField("RaftTerm", response.raft_term);
 }
 
 void EtcdctlOutput::Print(Console& console, Format format) const {
@@ -53,11 +53,11 @@ Json WithoutEmpty(const Json& object) {
   return kept;
 }
 
-Json ToJson(const AnswerHeader& answer) {
-  return WithoutEmpty({{"cluster_id", answer.cluster_id},
-                       {"member_id", answer.member_id},
-                       {"revision", answer.revision},
-                       {"raft_term", answer.raft_term}});
+Json ToJson(const AnswerHeader& response) {
+  return WithoutEmpty({{"cluster_id", response.cluster_id},
+                       {"member_id", response.member_id},
+                       {"revision", response.revision},
+                       {"raft_term", response.raft_term}});
 }
 
 bool HasWideColumns(const std::string& version) {

@@ -13,7 +13,7 @@ namespace warden::cli {
 
 inline constexpr const char* kEtcdctlFormats = "simple|table|json|fields";
 
-// The header of an answer of etcd.
+// The fields of etcd's ResponseHeader.
 struct AnswerHeader {
   std::uint64_t cluster_id = 0;
   std::uint64_t member_id = 0;
@@ -21,7 +21,7 @@ struct AnswerHeader {
   std::uint64_t raft_term = 0;
 };
 
-// One result in all formats.
+// A command's result in every format, of which Print selects one.
 struct EtcdctlOutput {
   Row header = {};
   std::vector<Row> rows = {};
@@ -30,15 +30,15 @@ struct EtcdctlOutput {
 
   // Adds a line such as `"Name" : "etcd-1"`.
   void AddField(std::string_view name, const Json& value);
-  void AddFields(const AnswerHeader& answer);
+  void AddFields(const AnswerHeader& response);
   void Print(Console& console, Format format) const;
 };
 
-// Removes the fields that are 0, false or empty, as Go does for the messages of etcd.
+// Removes fields that are 0, false or empty, like `omitempty` in etcd's Go structs.
 Json WithoutEmpty(const Json& object);
-Json ToJson(const AnswerHeader& answer);
+Json ToJson(const AnswerHeader& response);
 
-// Whether the etcdctl of this version of etcd has the further columns of 3.6.
+// Whether this version's etcdctl prints the columns that were added in 3.6.
 bool HasWideColumns(const std::string& version);
 
 }  // namespace warden::cli

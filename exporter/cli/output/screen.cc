@@ -16,10 +16,10 @@ bool IsOneOf(std::string_view word, std::string_view words) {
   return std::ranges::count(Split(words, ' '), word) > 0;
 }
 
-// The column below which a broken line continues: behind a label, a number or an arrow.
+// Returns the indent for continuation lines, which align after a label, a list number or an arrow.
 std::size_t FindIndent(std::string_view line, std::size_t columns) {
   const std::size_t begin = line.find_first_not_of(' ');
-  // Blanks inside a path, a quoted name or a command are not the gap behind a label.
+  // Spaces inside a path, a quoted name or a command are not the gap after a label.
   const std::size_t label_end = std::min(columns / 2, line.find_first_of("/'\"`"));
   const std::size_t gap = line.substr(0, label_end).rfind("  ");
   std::size_t indent = gap == std::string_view::npos ? begin : line.find_first_not_of(' ', gap);
@@ -76,7 +76,7 @@ class LineBreaker {
   LineBreaker(std::string_view head, std::size_t columns)
       : text_(head), indent_(Width(head)), columns_(columns), used_(indent_) {}
 
-  // Only a command can be broken.
+  // Only a command can be split across lines. Any other unit stays whole.
   void Add(std::string_view unit, bool is_command) {
     const std::size_t width = Width(unit);
     if (!is_line_empty_ && used_ + 1 + width <= columns_) {
@@ -104,7 +104,7 @@ class LineBreaker {
     is_line_empty_ = false;
   }
 
-  // The indent gives way to a word that needs the room.
+  // Reduces the indent if the next word would not fit otherwise.
   void BreakLine(std::size_t next_width) {
     text_.erase(text_.find_last_not_of(' ') + 1);
     used_ = std::min(indent_, columns_ - std::min(columns_, next_width));
@@ -135,7 +135,7 @@ class LineBreaker {
 };
 
 struct Column {
-  std::size_t index = 0;  // in the rows
+  std::size_t index = 0;  // of the column's cell in each row
   std::size_t width = 0;
   bool has_sentences = false;
   bool has_times = false;
@@ -162,7 +162,7 @@ std::vector<Column> MeasureColumns(const Table& table) {
   return columns;
 }
 
-// The last column can take several lines.
+// The last column can wrap, so if it contains sentences it needs only a minimum width.
 bool Fits(const std::vector<Column>& shown, std::size_t columns) {
   const Column& last = shown.back();
   const std::size_t needed =
@@ -264,10 +264,10 @@ std::string JoinParagraphs(std::string_view text) {
 }
 
 std::string Highlight(const std::string& line) {
-  constexpr std::string_view kFaults = "FAIL FAILED FAULT UNHEALTHY LOSS QUARANTINED";
+  constexpr std::string_view kFailures = "FAIL FAILED FAULT UNHEALTHY LOSS QUARANTINED";
   constexpr std::string_view kWarnings = "RISK UNKNOWN WARNING";
   // These words mark a finding only at the beginning of a line, or before a colon.
-  constexpr std::string_view kFaultLabels = "critical error";
+  constexpr std::string_view kFailureLabels = "critical error";
   constexpr std::string_view kWarningLabels = "unknown warning";
   std::string text;
   for (const std::string_view word : Split(line, ' ')) {
@@ -275,7 +275,7 @@ std::string Highlight(const std::string& line) {
     const bool is_label = Trim(text).empty() || word.ends_with(':');
     const char* color = nullptr;
     if (IsOneOf(bare, kWarnings) || (is_label && IsOneOf(bare, kWarningLabels))) color = "33";
-    if (IsOneOf(bare, kFaults) || (is_label && IsOneOf(bare, kFaultLabels))) color = "31";
+    if (IsOneOf(bare, kFailures) || (is_label && IsOneOf(bare, kFailureLabels))) color = "31";
     if (color != nullptr) text.append("\x1b[").append(color).append("m");
     text.append(word).append(color != nullptr ? "\x1b[m " : " ");
   }

@@ -1,4 +1,4 @@
-// The layout of text for a terminal: paragraphs, tables and colour. Pure.
+// Wraps paragraphs, lays out tables and adds color for a terminal, without any I/O.
 #pragma once
 
 #include <cstddef>
@@ -8,7 +8,7 @@
 
 namespace warden::cli {
 
-// The width of `-w summary` in a pipe, and of a terminal that does not tell its own.
+// The width for `-w summary` in a pipe, and for a terminal that does not report its size.
 inline constexpr std::size_t kScreenColumns = 100;
 
 using Row = std::vector<std::string>;
@@ -30,14 +30,15 @@ std::string Wrap(std::string_view line, std::size_t columns);
 // it only joins them.
 std::string WrapCommand(std::string_view label, std::string_view command, std::size_t columns);
 
-// Columns without lines. No cell is cut: sentences are wrapped, and a column that still has no room
-// moves below its row. Empty columns are left out, and a table without rows is empty.
+// Formats a table without borders. No cell is truncated: sentences wrap, and a column that still
+// does not fit moves below its row. Empty columns are omitted, and a table without rows yields an
+// empty string.
 std::string FormatColumns(Table table, std::size_t columns);
 
 // Joins the lines of paragraphs that were broken for a wider terminal.
 std::string JoinParagraphs(std::string_view text);
 
-// Adds the escape sequences that colour the words of faults and warnings.
+// Adds ANSI colors to the words that mark failures and warnings.
 std::string Highlight(const std::string& line);
 
 }  // namespace warden::cli

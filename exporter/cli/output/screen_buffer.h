@@ -13,7 +13,7 @@ namespace warden::cli {
 // after Enable. Thread-safe.
 class ScreenBuffer final : public std::streambuf {
  public:
-  // `to` outlives it.
+  // `to` must outlive this object.
   explicit ScreenBuffer(std::streambuf& to) : to_(to) {}
   ~ScreenBuffer() override { ScreenBuffer::sync(); }
   ScreenBuffer(const ScreenBuffer&) = delete;
@@ -24,7 +24,7 @@ class ScreenBuffer final : public std::streambuf {
  private:
   std::streamsize xsputn(const char* text, std::streamsize size) override;
   int_type overflow(int_type c) override;
-  // Also writes an incomplete line, such as a question.
+  // Also writes an incomplete line, such as a prompt.
   int sync() override;
   bool Write(const std::string& text);
 

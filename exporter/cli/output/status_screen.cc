@@ -74,8 +74,10 @@ std::string DescribeVoters(const diagnosis::Verdict& verdict) {
   std::string healthy =
       fmt::format("{}/{} voting members healthy", verdict.voters_working, verdict.voters);
   // A member can serve reads and still be UNHEALTHY in the table, for example during an alarm.
-  const auto only_reads = [](const auto& each) { return each.works() && !each.is_healthy(); };
-  if (std::ranges::any_of(verdict.members, only_reads))
+  const auto serves_but_unhealthy = [](const auto& each) {
+    return each.works() && !each.is_healthy();
+  };
+  if (std::ranges::any_of(verdict.members, serves_but_unhealthy))
     return fmt::format("{}/{} voting members serving reads", verdict.voters_working,
                        verdict.voters);
   if (!verdict.IsToleranceKnown()) return healthy + "; failure tolerance unknown";
@@ -116,7 +118,7 @@ std::string DescribeCheck(const health::RecoveryCheck& check) {
 }  // namespace
 
 std::string StateOf(const diagnosis::MemberVerdict& member) {
-  // A member that works and sends no status has refused the user.
+  // A member that serves reads but returns no status has denied this user access.
   if (member.state == diagnosis::MemberState::kUnknown ||
       (member.works() && !member.status && !member.is_hidden)) {
     return "UNKNOWN";
@@ -151,7 +153,7 @@ std::string FormatClusterScreen(const health::Cluster& cluster, const diagnosis:
               .optional = {"APPLIED", "VERSION"}};
   for (const diagnosis::MemberVerdict& member : verdict.members) {
     Row& row = table.rows.emplace_back(ToScreenRow(member));
-    // A window does not excuse the faults of a running member, such as an alarm.
+    // A maintenance window does not hide the problems of a running member, such as an alarm.
     if (window && window->Covers(member.id, now) && (member.is_healthy() || !member.works()))
       row.back() = "MAINTENANCE";
     if (!console.is_verbose) continue;
@@ -216,10 +218,10 @@ std::string FormatRecoveryScreen(const health::Recoverability& recovery, const F
     }
   }
   for (const Finding& each : others) {
-    const bool is_fault = each.severity >= Severity::kWarning;
+    const bool is_problem = each.severity >= Severity::kWarning;
     add(each.subject,
-        (is_fault ? std::string(diagnosis::LevelName(each.severity)) + ": " : "") + each.found,
-        is_fault || console.is_verbose ? each.advice : Remedy());
+        (is_problem ? std::string(diagnosis::LevelName(each.severity)) + ": " : "") + each.found,
+        is_problem || console.is_verbose ? each.advice : Remedy());
   }
   return text;
 }

@@ -1,4 +1,4 @@
-// What `status` and `doctor` show on a terminal: the verdict, the members, and the backups. Pure.
+// Formats the terminal output of `status` and `doctor`: the verdict, the members and the backups.
 #pragma once
 
 #include <string>
@@ -10,10 +10,10 @@
 
 namespace warden::cli {
 
-// "ok", "WARNING", "UNHEALTHY" or "UNKNOWN".
+// Returns "ok", "WARNING", "UNHEALTHY" or "UNKNOWN".
 std::string StateOf(const diagnosis::MemberVerdict& member);
 
-// `cluster` is assessed with `verdict`.
+// Formats the headline, findings and member table. `cluster` must be derived from `verdict`.
 std::string FormatClusterScreen(const health::Cluster& cluster, const diagnosis::Verdict& verdict,
                                 WallTime now, const Console& console);
 

@@ -1,4 +1,4 @@
-// `recover`: finds what has happened to a cluster, and brings it back on all machines.
+// `recover`: diagnoses a broken cluster and repairs it on all hosts.
 #include "exporter/cli/restore/recover.h"
 
 #include <memory>
@@ -82,7 +82,7 @@ Table RewordForScreen(Table table) {
   return table;
 }
 
-// On a screen, the findings come first, and the losses stand next to the question.
+// On a terminal, the findings come first, so that the losses appear right above the prompt.
 std::string FormatProposal(recover::Proposal proposal, std::size_t columns,
                            const CommandPrinter& printer) {
   const Table members{proposal.table.front(),
@@ -102,8 +102,8 @@ std::string FormatProposal(recover::Proposal proposal, std::size_t columns,
   return text;
 }
 
-// Returns the file. Without a named file, a directory that is not writable does not lose the
-// report.
+// Returns the report's path. If no file was specified and the current directory is not writable,
+// falls back to the scratch directory.
 Result<Files::Path> WriteReport(const std::string& named, const std::string& text, WallTime now) {
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
   const std::string name = "recover-" + backup::MakeId(now, 0).substr(0, 15) + "Z.txt";
@@ -150,7 +150,7 @@ Status RefuseRecoveryInPod() {
 
 // The node's `recover` script always specifies the destination, even if it is unreachable.
 Status SuggestLocalBackups(const Status& failure, const RecoverFlags& flags) {
-  // There, the user cannot omit it, so a proxy's error or an emptied bucket needs the hint too.
+  // On a node, the user cannot omit it, so a proxy error or an emptied bucket needs the hint too.
   const bool is_on_node = !GetVariable(kCommandVariable).empty();
   const bool is_unusable = offsite::IsAboutDestination(failure.code()) ||
                            (is_on_node && failure.code() != Code::kInvalidArgument);
@@ -290,7 +290,7 @@ void FindDaemon(recover::Options& options, const Env& env) {
 
 int RunRecovery(Console& console, recover::Options requested, const ConnectionFlags::Target& target,
                 const RecoverDialogue& dialogue) {
-  const Interruption interruption;  // before all threads
+  const Interruption interruption;  // must exist before any thread starts
   const bool is_json = dialogue.format == Format::kJson;
   std::ostream& text = is_json ? console.err : console.out;
   ConsoleProgress progress(console, text, "etcd-warden: ");

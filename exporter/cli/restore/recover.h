@@ -1,4 +1,4 @@
-// The flags that reach other machines, and the dialogue of a command that acts on all members.
+// The SSH flags and the recovery flow, shared by the commands that act on all members.
 #pragma once
 
 #include <CLI/App.hpp>
@@ -14,9 +14,10 @@ namespace warden::cli {
 
 class SshFlags {
  public:
-  // The object outlives the parsing. With `needed`, the flags work only together with this flag.
+  // This object must stay alive until `app` has been parsed. If `needed` is set, the SSH flags
+  // require that flag.
   void Declare(CLI::App& app, CLI::Option* needed = nullptr);
-  // Returns the options for the cluster of the target. kInvalidArgument is about the flags.
+  // Returns the recovery options for the target's cluster. kInvalidArgument means a usage error.
   Result<recover::Options> Read(const ConnectionFlags::Target& target) const;
   std::vector<std::string> NamedMembers() const;
   bool given() const { return !hosts_.empty() || !config_.empty(); }
@@ -36,15 +37,16 @@ struct RecoverDialogue {
   std::string report = {};  // empty: a new file in the current directory
 };
 
-// Looks, prints the plan, asks, acts and writes the report. Returns the exit code.
+// Inspects the cluster, prints the plan, asks for confirmation, executes the plan and writes the
+// report. Returns the exit code.
 int RunRecovery(Console& console, recover::Options requested, const ConnectionFlags::Target& target,
                 const RecoverDialogue& dialogue);
 
-// --all-members of `restore run` and `restore undo`. The cluster comes from the plan, or as for a
-// command without flags.
+// The --all-members flag of `restore run` and `restore undo`. The cluster comes from the plan, or
+// is discovered as for a command without flags.
 class AllMembersFlags {
  public:
-  // `excluded` are the flags of the command that are about one machine.
+  // `excluded` lists the command's flags that apply to a single host.
   void Declare(CLI::App& app, const std::vector<std::string>& excluded);
   bool given() const { return given_; }
   // `complete` adds the other flags of the command to the options.

@@ -58,7 +58,7 @@ struct InitFlags {
   std::vector<std::string> files_recipients;
 };
 
-Deadline InTime(const std::stop_token& stop) {
+Deadline InitDeadline(const std::stop_token& stop) {
   return {.at = SystemClock().Steady() + kInitTimeout, .stop = stop};
 }
 
@@ -162,7 +162,7 @@ Result<setup::InitOptions> GatherOptions(Console& console, const InitFlags& flag
     WARDEN_ASSIGN_OR_RETURN(options.encrypts, AskForEncryption(console, stop));
   }
   if (flags.key_file.empty()) return options;
-  const Status read = setup::ReadEarlierSettings(files, options, InTime(stop));
+  const Status read = setup::ReadEarlierSettings(files, options, InitDeadline(stop));
   // The file's destination is read without spaces and quotes, so only backups there confirm it.
   if (is_from_key_file && !options.saved) {
     const Status unconfirmed(Code::kInvalidArgument, "no backups found at " + options.destination);
@@ -202,7 +202,7 @@ bool NeedsSudo(const InitFlags& flags) {
   return flags.directory.empty() || (IsRoot() && !GetVariable("SUDO_UID").empty());
 }
 
-// A command for the new installation, whatever flags `init` had.
+// Points a suggested command at the new installation, regardless of the flags of `init`.
 Invocation WithNewConfig(Invocation invocation, const InitFlags& flags,
                          const setup::Installation& plan) {
   invocation.runs_elsewhere = true;
@@ -278,13 +278,13 @@ Json ReportFiles(Console& console, const InitFlags& flags, const setup::Installa
   return json;
 }
 
-// Other flags or other rights must cure these errors. A cluster with a fault needs its backups all
-// the more, so the installation stays in spite of its errors.
-bool IsErrorOfInstallation(const Finding& check) {
+// Only errors that need different flags or permissions undo the installation. An unhealthy cluster
+// needs backups all the more, so its errors do not.
+bool BlocksInstallation(const Finding& check) {
   return check.severity == Severity::kError && check.blocks_installation;
 }
 
-// From now on, the daemon notices if the keys in use no longer match the key file.
+// Lets the daemon notice if the keys in use no longer match the key file.
 Status RecordKeyFile(const setup::InitOptions& options, const setup::Installation& plan,
                      const offsite::RecoveryKit& kit, const std::stop_token& stop) {
   if (plan.remote.empty()) return {};
@@ -294,40 +294,41 @@ Status RecordKeyFile(const setup::InitOptions& options, const setup::Installatio
       const doctor::SavedKey key,
       setup::ReadSavedKey(plan.key_file.empty() ? options.key_file : plan.key_file,
                           kit.identity_file, cluster));
-  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting,
+  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner as_owner,
                           ActAsOwner::Of(cluster.backup.value().directory));
   return doctor::RecordNewKey(cluster.backup.value(), key, {.stop = stop});
 }
 
 Result<Findings> InstallAndCheck(Console& console, const InitFlags& flags,
                                  const setup::InitOptions& options, const setup::Installation& plan,
-                                 const std::stop_token& stop, Json& listed) {
+                                 const std::stop_token& stop, Json& files_json) {
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
-  std::vector<Files::Path> made;
-  const auto take_back = [&](const Status& failure) {
-    const Status removed = setup::Uninstall(files, plan, made, {});
+  std::vector<Files::Path> created;
+  const auto roll_back = [&](const Status& failure) {
+    const Status removed = setup::Uninstall(files, plan, created, {});
     const std::string outcome = removed.ok()
                                     ? ". `init` removed its files, so you can run it again"
                                     : ". Not all new files were removed: " + removed.message();
     if (failure.remedy().empty()) return failure.WithCause(failure.cause() + outcome);
     return failure.WithRemedy(failure.remedy().Then(outcome));
   };
-  Status installed = setup::Install(files, plan, stop, made);
-  PosixFiles shared;  // new files at the destination belong to the owner of their directory
-  if (installed.ok()) installed = setup::AdoptDestination(shared, options, plan, InTime(stop));
-  if (!installed.ok()) return take_back(installed);
+  Status installed = setup::Install(files, plan, stop, created);
+  PosixFiles remote_files;  // new files at the destination get their directory's owner
+  if (installed.ok())
+    installed = setup::AdoptDestination(remote_files, options, plan, InitDeadline(stop));
+  if (!installed.ok()) return roll_back(installed);
   const Result<offsite::RecoveryKit> kit = setup::ReadRecoveryKit(options, plan);
-  if (!kit.ok()) return take_back(kit.error());
-  listed = ReportFiles(console, flags, plan);
+  if (!kit.ok()) return roll_back(kit.error());
+  files_json = ReportFiles(console, flags, plan);
   Result<Findings> checks = CheckNewInstallation(
       console, flags.format.format(), plan.config_file.string(), flags.listen_address, *kit, stop);
-  // After an adoption, the destination has records that only the new key proves.
-  if (!checks.ok()) return options.adopts ? checks : take_back(checks.error());
-  const auto error = std::ranges::find_if(*checks, IsErrorOfInstallation);
+  // An adoption is never rolled back, because only the new key verifies the records that it wrote.
+  if (!checks.ok()) return options.adopts ? checks : roll_back(checks.error());
+  const auto error = std::ranges::find_if(*checks, BlocksInstallation);
   if (error == checks->end())
     RecordKeyFile(options, plan, *kit, stop).IgnoreError("the key then counts as not checked");
   if (error == checks->end() || options.adopts) return checks;
-  return take_back({Code::kFailedPrecondition, error->subject + ": " + error->found});
+  return roll_back({Code::kFailedPrecondition, error->subject + ": " + error->found});
 }
 
 int RunServiceUpdate(Console& console, const InitFlags& flags) {
@@ -342,14 +343,14 @@ int RunServiceUpdate(Console& console, const InitFlags& flags) {
   const Status updated = is_dry_run ? Status() : setup::UpdateService(files, *drop_ins, {});
   if (!updated.ok()) return Fail(console, kFailed, updated);
   std::string text;
-  Json listed = Json::array();
+  Json files_json = Json::array();
   for (const setup::NewFile& file : *drop_ins) {
     text += (is_dry_run ? "would write " : "wrote ") + file.path.string() + "\n";
-    listed.push_back({{"path", file.path.string()}, {"existed", false}});
+    files_json.push_back({{"path", file.path.string()}, {"existed", false}});
   }
   text += is_dry_run ? "would start the certificate watcher if the service is running"
                      : "The service and its helper units are up to date.";
-  PrintLine(console, flags.format.format(), text, {{"dry_run", is_dry_run}, {"files", listed}});
+  PrintLine(console, flags.format.format(), text, {{"dry_run", is_dry_run}, {"files", files_json}});
   return kSuccess;
 }
 
@@ -367,7 +368,7 @@ int RunInit(Console& console, const InitFlags& flags) {
   const auto plan = setup::PlanInstallation(files, *options);
   if (!plan.ok()) return Fail(console, kUsage, plan.error());
   const Status owned =
-      setup::CheckDestinationOwner(files, *options, *plan, InTime(interruption.token()));
+      setup::CheckDestinationOwner(files, *options, *plan, InitDeadline(interruption.token()));
   if (!owned.ok()) return Fail(console, kFailed, owned);
   if (flags.dry_run.given()) {
     std::string text = plan->files.back().content;
@@ -375,15 +376,15 @@ int RunInit(Console& console, const InitFlags& flags) {
     const std::string& proxy = options->access.storage.settings.proxy_url;
     if (const std::size_t at = text.find(proxy); at != std::string::npos)
       text.replace(at, proxy.size(), Redact(proxy));
-    const Json listed = ReportFiles(console, flags, *plan);
+    const Json files_json = ReportFiles(console, flags, *plan);
     Console document{.out = console.verbatim(), .err = console.err};
     PrintLine(document, flags.format.format(), "\n" + text,
-              {{"dry_run", true}, {"files", listed}, {"configuration", text}});
+              {{"dry_run", true}, {"files", files_json}, {"configuration", text}});
     return kSuccess;
   }
-  Json listed;
+  Json files_json;
   const auto checks =
-      InstallAndCheck(console, flags, *options, *plan, interruption.token(), listed);
+      InstallAndCheck(console, flags, *options, *plan, interruption.token(), files_json);
   if (!checks.ok()) return Fail(console, kFailed, checks.error());
   const Result<bool> restarted = setup::RestartRunningService(*plan, interruption.token());
   std::vector<std::string> steps;
@@ -396,7 +397,7 @@ int RunInit(Console& console, const InitFlags& flags) {
   }
   PrintLine(console, flags.format.format(), text,
             {{"dry_run", false},
-             {"files", listed},
+             {"files", files_json},
              {"checks", ChecksToJson(*checks)},
              {"next_steps", steps}});
   if (!restarted.ok()) return Fail(console, kFailed, restarted.error());

@@ -1,4 +1,4 @@
-// `snapshot restore` of etcdutl.
+// `snapshot restore`, compatible with etcdutl.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -34,36 +34,37 @@ struct SnapshotRestoreFlags {
   bool skip_hash_check = false;
 };
 
-restore::MemberDirectories PlaceOfFlags(const SnapshotRestoreFlags& flags) {
+restore::MemberDirectories DirectoriesFromFlags(const SnapshotRestoreFlags& flags) {
   const auto absolute = [](const std::string& path) {
     const Files::Path normal = std::filesystem::absolute(path).lexically_normal();
     return normal.has_filename() ? normal : normal.parent_path();
   };
-  restore::MemberDirectories place{
+  restore::MemberDirectories directories{
       .name = flags.name,
       .data_dir = absolute(flags.data_dir.empty() ? flags.name + ".etcd" : flags.data_dir),
       .wal_dir = {}};
-  const bool is_apart =
-      !flags.wal_dir.empty() && absolute(flags.wal_dir) != place.data_dir / "member" / "wal";
-  if (is_apart) place.wal_dir = absolute(flags.wal_dir);
-  return place;
+  const bool has_separate_wal =
+      !flags.wal_dir.empty() && absolute(flags.wal_dir) != directories.data_dir / "member" / "wal";
+  if (has_separate_wal) directories.wal_dir = absolute(flags.wal_dir);
+  return directories;
 }
 
 restore::PlanOptions PlanOptionsOf(const SnapshotRestoreFlags& flags,
-                                   const restore::MemberDirectories& place) {
+                                   const restore::MemberDirectories& directories) {
   using Bump = restore::PlanWishes::Bump;
   restore::PlanOptions options{
       .source = {.source = flags.file, .fetch = flags.identity.ForFetch(), .is_plain_file = true}};
   options.leaders = recovery_point::LeaderPolicy::kKeepAll;
-  restore::PlanWishes& wishes = options.cluster;
-  wishes.initial_cluster =
+  restore::PlanWishes& cluster_options = options.cluster;
+  cluster_options.initial_cluster =
       flags.initial_cluster.empty() ? flags.name + "=http://localhost:2380" : flags.initial_cluster;
-  wishes.token = flags.token;
-  wishes.etcd_version = flags.etcd_version.substr(flags.etcd_version.starts_with('v') ? 1 : 0);
-  wishes.data_dirs.usual = place.data_dir;
-  wishes.wal_dirs.usual = place.wal_dir.value_or("");
-  wishes.bump = flags.bump > 0 ? Bump::kGiven : Bump::kNone;
-  wishes.bump_by = flags.bump;
+  cluster_options.token = flags.token;
+  cluster_options.etcd_version =
+      flags.etcd_version.substr(flags.etcd_version.starts_with('v') ? 1 : 0);
+  cluster_options.data_dirs.usual = directories.data_dir;
+  cluster_options.wal_dirs.usual = directories.wal_dir.value_or("");
+  cluster_options.bump = flags.bump > 0 ? Bump::kGiven : Bump::kNone;
+  cluster_options.bump_by = flags.bump;
   return options;
 }
 
@@ -74,31 +75,31 @@ Status RestoreSnapshot(Console& console, const SnapshotRestoreFlags& flags) {
   const Interruption interruption;
   CommandEnv command(console);
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
-  const restore::MemberDirectories place = PlaceOfFlags(flags);
-  WARDEN_RETURN_IF_ERROR(restore::CheckIsEmpty(files, place));
-  WARDEN_RETURN_IF_ERROR(CheckWritable(place.data_dir));
-  if (place.wal_dir) WARDEN_RETURN_IF_ERROR(CheckWritable(*place.wal_dir));
+  const restore::MemberDirectories directories = DirectoriesFromFlags(flags);
+  WARDEN_RETURN_IF_ERROR(restore::CheckIsEmpty(files, directories));
+  WARDEN_RETURN_IF_ERROR(CheckWritable(directories.data_dir));
+  if (directories.wal_dir) WARDEN_RETURN_IF_ERROR(CheckWritable(*directories.wal_dir));
   WARDEN_ASSIGN_OR_RETURN(
       const restore::Plan plan,
-      restore::CreatePlan(PlanOptionsOf(flags, place), command.env(interruption.token())));
+      restore::CreatePlan(PlanOptionsOf(flags, directories), command.env(interruption.token())));
   WARDEN_RETURN_IF_ERROR(restore::CheckAsEtcdutl(
       plan, {flags.file, flags.name, flags.peer_urls, flags.skip_hash_check}));
   ConsoleProgress progress(console, console.err, "etcd-warden: ");
   recovery_point::NoteRisks(plan.remarks, progress);
   if (!flags.dry_run.given()) {
     WARDEN_RETURN_IF_ERROR(restore::RestoreIntoEmpty(
-        plan, place, flags.identity.file(),
+        plan, directories, flags.identity.file(),
         {.files = files, .progress = progress, .stop = interruption.token()}));
   }
   const std::string what = "member " + flags.name + " of cluster " + FormatId(plan.cluster.id) +
                            " at revision " + std::to_string(plan.new_revision()) + " into " +
-                           place.data_dir.string();
+                           directories.data_dir.string();
   flags.dry_run.Report(console, flags.format.format(), "restored and verified " + what,
                        "restore " + what,
                        {{"member", flags.name},
                         {"cluster_id", FormatId(plan.cluster.id)},
                         {"revision", plan.new_revision()},
-                        {"data_dir", place.data_dir.string()}});
+                        {"data_dir", directories.data_dir.string()}});
   return {};
 }
 

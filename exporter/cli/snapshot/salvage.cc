@@ -66,7 +66,7 @@ Status CheckSalvageOutput(const Files::Path& output, Files& files) {
   return CheckWritable(directory);
 }
 
-// etcd could mistake a new file there for its own.
+// Rejects a path below member/, where etcd could mistake a new file for one of its own.
 Status CheckOutsideMember(const Files::Path& path, const Files::Path& data_dir) {
   std::error_code unresolved;  // a later step reports an unusable path
   const Files::Path relative = std::filesystem::relative(path, data_dir / "member", unresolved);
