@@ -1,4 +1,4 @@
-// The activity line fills silences, and never damages a command's own output.
+// The activity line appears while a command prints nothing, and never corrupts its output.
 #include "exporter/cli/output/activity_line.h"
 
 #include <gtest/gtest.h>
@@ -33,7 +33,7 @@ class ActivityLineTest : public ::testing::Test {
   std::ostream err_{&line_->err()};
 };
 
-TEST_F(ActivityLineTest, AppearsInASilenceAndLeavesNoTrace) {
+TEST_F(ActivityLineTest, AppearsWhileIdleAndIsErasedAfterward) {
   EXPECT_EQ(ScreenAfter(Seconds(1)), "");
   EXPECT_EQ(ScreenAfter(Seconds(2)), "working");
   out_ << "step\n";

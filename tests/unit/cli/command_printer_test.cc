@@ -32,7 +32,7 @@ struct ParsedLine {
     while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
   }
   CommandPrinter printer() { return MakeCommandPrinter(program.app(), *command); }
-  // nullopt: the command has no use for the flag.
+  // Returns nullopt if the command lacks or ignores the flag.
   std::optional<std::vector<std::string>> Values(const std::string& flag) const {
     const CLI::Option* option = command->get_option_no_throw(flag);
     if (option == nullptr || option->get_group().empty()) return std::nullopt;
@@ -106,7 +106,7 @@ TEST(CommandPrinter, NamesADiscoveredContainer) {
 }
 
 // NOLINTBEGIN(concurrency-mt-unsafe): no other thread runs
-TEST(CommandPrinter, SpellsOutTheVariablesThatSudoDrops) {
+TEST(CommandPrinter, PassesVariablesThatSudoDropsAsFlags) {
   const Invocation as_root{.command = "doctor", .needs_root = true};
   setenv("ETCD_WARDEN_CONFIG", "f", 1);
   EXPECT_EQ(ParsedLine("status").printer()({"doctor"}), "etcd-warden doctor");
@@ -169,9 +169,9 @@ std::map<std::string, Invocation> FindInvocationsInSources() {
   return found;
 }
 
-// What the flags of the line select, in a command that connects to etcd.
+// Returns the cluster that the line's flags would select in a command that connects to etcd.
 config::ClusterConfig ClusterOfLine(const ParsedLine& line) {
-  std::vector<std::string> reversed;  // as CLI11 wants them
+  std::vector<std::string> reversed;  // CLI11 parses from the back
   for (const char* flag : {"--config.file", "--cluster", "--endpoints"}) {
     const std::string value = Join(line.Values(flag).value_or(std::vector<std::string>()), ",");
     if (value == "true") continue;  // the --cluster switch of etcdctl

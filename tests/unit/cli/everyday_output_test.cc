@@ -27,7 +27,7 @@ TEST_F(BackupListScreen, ShowsAnUploadAsPendingUntilItIsDone) {
   EXPECT_EQ(List().find("pending"), std::string::npos);
 }
 
-TEST_F(BackupListScreen, PromisesNoBackupWithoutADaemon) {
+TEST_F(BackupListScreen, ShowsNoDueTimeWithoutADaemon) {
   Store(1);
   config_ = dir_.Write("warden.yaml",
                        "clusters: [{name: prod, endpoints: ['http://127.0.0.1:1'], "

@@ -41,7 +41,7 @@ TEST(Wrap, ContinuesALongCommandAfterABackslash) {
 }
 
 // Without its second half, `mv` fails, and the next step deletes the data.
-TEST(WrapCommand, ContinuesAnyProgramAfterABackslash) {
+TEST(WrapCommand, ContinuesAnyShellCommandAfterABackslash) {
   EXPECT_EQ(WrapCommand("On m2: ", "mv a b", 0), "On m2: mv a b");
   EXPECT_EQ(WrapCommand("NEXT   On m2: ", "test ! -e /k0s/etcd || mv /k0s/etcd /k0s.old", 40),
             "NEXT   On m2:\n       test ! -e /k0s/etcd || mv \\\n       /k0s/etcd /k0s.old");
@@ -70,7 +70,7 @@ TEST(FormatColumns, KeepsATimeInItsRow) {
             "ID  TAKEN\na1  " + time + "\n  pinned: before the upgrade\n");
 }
 
-TEST(FormatColumns, CutsNoCell) {
+TEST(FormatColumns, NeverTruncatesACell) {
   const std::string key = "/registry/deployments/shop/web";
   EXPECT_EQ(FormatColumns({{"REVISION", "KEY", "CHANGE"}, {{"7", key, "deleted"}}}, 40),
             "REVISION  CHANGE\n7         deleted\n  key: " + key + "\n");
@@ -79,7 +79,7 @@ TEST(FormatColumns, CutsNoCell) {
       "ID  REASON\na1  the newest of its day, and of its\n    week too\n");
 }
 
-TEST(ScreenBuffer, ChangesNothingUntilItIsEnabledAndColoursOnlyFaults) {
+TEST(ScreenBuffer, PassesThroughUntilEnabledAndColorsOnlyFailures) {
   std::stringbuf terminal;
   ScreenBuffer buffer(terminal);
   std::ostream out(&buffer);

@@ -1,4 +1,4 @@
-// One idea has one spelling in all commands, and the older spellings still work.
+// All commands use the same flag names, and deprecated names still work as aliases.
 #include "exporter/cli/spelling.h"
 
 #include <gtest/gtest.h>
@@ -13,14 +13,14 @@
 namespace warden::cli {
 namespace {
 
-std::vector<const CLI::App*> ListedBelow(const CLI::App& app) {
+std::vector<const CLI::App*> VisibleSubcommands(const CLI::App& app) {
   return app.get_subcommands([](const CLI::App* each) { return !each->get_group().empty(); });
 }
 
 std::map<std::string, const CLI::App*> ListedCommands(const CLI::App& root) {
   std::map<std::string, const CLI::App*> commands;
-  for (const CLI::App* top : ListedBelow(root)) {
-    const std::vector<const CLI::App*> below = ListedBelow(*top);
+  for (const CLI::App* top : VisibleSubcommands(root)) {
+    const std::vector<const CLI::App*> below = VisibleSubcommands(*top);
     if (below.empty()) commands[top->get_name()] = top;
     for (const CLI::App* each : below) commands[top->get_name() + " " + each->get_name()] = each;
   }
@@ -104,7 +104,7 @@ TEST(Spelling, OlderFlagsMeanTheCurrentOnes) {
   }
 }
 
-TEST(Spelling, AcceptsTheHabitsOfOtherTools) {
+TEST(Spelling, AcceptsAliasesFromOtherTools) {
   for (const auto& [typed, meant] : std::initializer_list<std::pair<const char*, const char*>>{
            {"backup ls --json", "backup list --write-out=json"},
            {"backups ls", "backup list"},
@@ -131,7 +131,7 @@ TEST(Spelling, ATimeWithoutQuotesIsNotTakenForKeys) {
   testing::Transcribe(Normalized("keys restore --at-time 2026-12-24 10:15 CET"));
 }
 
-TEST(Spelling, ATimeOfTheDayNeedsAKnownZone) {
+TEST(Spelling, ALocalTimeNeedsAKnownZone) {
   const auto accepts = [](const char* time) {
     return Normalize(Program().app(), {"keys", "show", "--at-time", time},
                      *ParseTime("2026-12-24T12:00:00Z"), Status(Code::kInvalidArgument, "TZ"))

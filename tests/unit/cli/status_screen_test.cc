@@ -48,9 +48,9 @@ TEST_F(StatusScreen, DoesNotCountUncheckedMembersAsUnhealthy) {
 }
 
 TEST_F(StatusScreen, DoesNotCallTheLeaderOfAnotherClusterAFollower) {
-  etcd::MemberStatus& stray = *view_.endpoints[2].status.value;
-  stray.cluster_id = testing::kForeignClusterId;
-  stray.leader_id = stray.member_id;
+  etcd::MemberStatus& foreign = *view_.endpoints[2].status.value;
+  foreign.cluster_id = testing::kForeignClusterId;
+  foreign.leader_id = foreign.member_id;
   const std::string screen = Screen();
   EXPECT_EQ(screen.find("follower"), screen.rfind("follower")) << screen;
 }
