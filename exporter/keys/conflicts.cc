@@ -148,17 +148,17 @@ Result<Conflicts> FindConflicts(const std::vector<ObjectWrite>& writes,
     conflicts.checked_kinds.insert(key.Resource());
   }
 
-  LivingObjects living(context);
+  LivingObjects live(context);
   for (const auto& folder : folders) {
     const WritesByKey& planned = folder.second;
     const ObjectKey kind = kubernetes::ParseKey(planned.begin()->first).value_or(ObjectKey());
     ConflictCheck check(kind, context);
-    living.ForEach(folder.first, [&](const etcd::KeyEntry& entry) {
+    live.ForEach(folder.first, [&](const etcd::KeyEntry& entry) {
       if (deleted.contains(entry.key)) return true;
       check.AddLive(entry, planned.contains(entry.key) ? planned.at(entry.key) : nullptr);
       return true;
     });
-    WARDEN_RETURN_IF_ERROR(living.status());
+    WARDEN_RETURN_IF_ERROR(live.status());
     for (const auto& write : planned) {
       if (const auto refusal = check.AddWrite(*write.second)) conflicts.refused.push_back(*refusal);
     }

@@ -10,8 +10,8 @@
 namespace warden::keys {
 namespace {
 
-std::string DescribeFields(std::string_view old, std::string_view living) {
-  const auto before = kubernetes::Decode(living);
+std::string DescribeFields(std::string_view old, std::string_view live) {
+  const auto before = kubernetes::Decode(live);
   const auto after = kubernetes::Decode(old);
   if (!before.ok() || !after.ok()) return "reverts a value that cannot be read";
   std::vector<std::string> fields = kubernetes::ListChangedFields(before->json, after->json);
@@ -25,10 +25,10 @@ std::string DescribeFields(std::string_view old, std::string_view living) {
 }
 
 std::string DescribeEffect(const Difference& difference, std::string_view old,
-                           std::string_view living) {
-  const bool is_other = IsOtherObject(difference, old, living);
+                           std::string_view live) {
+  const bool is_other = IsOtherObject(difference, old, live);
   if (!is_other && difference.is_dying) return "cancels the deletion";
-  std::string effect = DescribeFields(old, living);
+  std::string effect = DescribeFields(old, live);
   if (is_other) {
     effect = "replaces a newer object with this name, and " + effect;
   }
@@ -40,9 +40,9 @@ std::string DescribeEffect(const Difference& difference, std::string_view old,
 
 }  // namespace
 
-bool IsOtherObject(const Difference& difference, std::string_view old, std::string_view living) {
+bool IsOtherObject(const Difference& difference, std::string_view old, std::string_view live) {
   const auto before = kubernetes::ParseObject(old);
-  const auto now = kubernetes::ParseObject(living);
+  const auto now = kubernetes::ParseObject(live);
   return before && now ? before->uid != now->uid
                        : difference.living_since != difference.create_revision;
 }
@@ -50,16 +50,16 @@ bool IsOtherObject(const Difference& difference, std::string_view old, std::stri
 Result<std::map<std::string, std::string>> DescribeEffects(
     const Past& past, const std::vector<Difference>& differences, const CompareContext& context) {
   std::map<std::string, std::string> effects;
-  LivingObjects living(context);
+  LivingObjects live(context);
   const auto describe = [&](const mvcc::Record& record, const Difference* own) {
-    const auto now = own->is_missing() ? std::nullopt : living.Read(own->key);
+    const auto now = own->is_missing() ? std::nullopt : live.Read(own->key);
     if (!now) return;
     std::string buffer;
     effects[own->key] =
         DescribeEffect(*own, context.encryption.Open(record.key, record.value, buffer), *now);
   };
   WARDEN_RETURN_IF_ERROR(ForEachChangedObject(past, differences, context.env.stop, describe));
-  WARDEN_RETURN_IF_ERROR(living.status());
+  WARDEN_RETURN_IF_ERROR(live.status());
   return effects;
 }
 

@@ -16,6 +16,6 @@ Result<std::map<std::string, std::string>> DescribeEffects(
 
 // Whether the live object was recreated under the same name. Compares UIDs, or creation revisions
 // if a value cannot be parsed. Pass decrypted values where possible.
-bool IsOtherObject(const Difference& difference, std::string_view old, std::string_view living);
+bool IsOtherObject(const Difference& difference, std::string_view old, std::string_view live);
 
 }  // namespace warden::keys

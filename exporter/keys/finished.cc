@@ -42,11 +42,11 @@ Status CheckReleases(const Past& past, const std::vector<Difference>& difference
     if (own != nullptr) release.written.push_back(own->key);
   };
   WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, context.env.stop, note));
-  LivingObjects living(context);
+  LivingObjects live(context);
   for (auto& each : releases) {
     Release& release = each.second;
     if (release.written.empty()) continue;
-    living.ForEach(each.first, [&](const etcd::KeyEntry& entry) {
+    live.ForEach(each.first, [&](const etcd::KeyEntry& entry) {
       const std::string uid = uid_of(entry.key, entry.value);
       const bool is_old = uid.empty() ? release.created[entry.key] == entry.create_revision
                                       : release.uids.contains(uid);
@@ -57,7 +57,7 @@ Status CheckReleases(const Past& past, const std::vector<Difference>& difference
       return false;
     });
   }
-  return living.status();
+  return live.status();
 }
 
 // Deleting a namespace removes the pods first, and their Job counts them as failed.
@@ -77,19 +77,20 @@ std::vector<std::string> FinishedWorkCheck::ListWarnings(
     if (unfinished_jobs.contains(each.key)) jobs.push_back(mvcc::PrintableKey(each.key));
     if (failed_jobs.contains(each.key)) failed.push_back(mvcc::PrintableKey(each.key));
   }
-  std::vector<std::string> remarks;
+  std::vector<std::string> warnings;
   if (!jobs.empty()) {
-    remarks.push_back(
+    warnings.push_back(
         "Kubernetes may run " + Count(jobs.size(), "Job") +
         " again, because it is unknown whether the work finished: " + ListNames(jobs));
   }
   if (!failed.empty()) {
-    remarks.push_back("the status of " + Count(failed.size(), "Job") +
-                      " counts failed pods, possibly caused by the deletion; recreate any Job that "
-                      "has given up: " +
-                      ListNames(failed));
+    warnings.push_back(
+        "the status of " + Count(failed.size(), "Job") +
+        " counts failed pods, possibly caused by the deletion; recreate any Job that "
+        "has given up: " +
+        ListNames(failed));
   }
-  return remarks;
+  return warnings;
 }
 
 Result<FinishedWorkCheck> CheckFinishedWork(const Past& past,
@@ -97,7 +98,7 @@ Result<FinishedWorkCheck> CheckFinishedWork(const Past& past,
                                             const FindFinished& find_finished,
                                             const CompareContext& context) {
   FinishedWorkCheck work;
-  LivingObjects living(context);
+  LivingObjects live(context);
   // First collect the pods and Jobs that were unfinished in the snapshot. The live object, if there
   // is one, shows whether they have finished since.
   std::set<std::string> running;                 // unfinished in the snapshot
@@ -117,7 +118,7 @@ Result<FinishedWorkCheck> CheckFinishedWork(const Past& past,
     if (kubernetes::IsFinished(*key, value)) return;
     running.insert(own->key);
     if (key->Is("jobs") && own->is_missing()) work.unfinished_jobs.insert(own->key);
-    if (!own->is_missing() && kubernetes::IsFinished(*key, living.Read(own->key).value_or(""))) {
+    if (!own->is_missing() && kubernetes::IsFinished(*key, live.Read(own->key).value_or(""))) {
       finished.insert(own->key);
     }
     const kubernetes::Object object = kubernetes::ParseObject(value).value_or(kubernetes::Object());
@@ -126,7 +127,7 @@ Result<FinishedWorkCheck> CheckFinishedWork(const Past& past,
     }
   };
   WARDEN_RETURN_IF_ERROR(ForEachChangedObject(past, differences, context.env.stop, note));
-  WARDEN_RETURN_IF_ERROR(living.status());
+  WARDEN_RETURN_IF_ERROR(live.status());
   WARDEN_RETURN_IF_ERROR(CheckReleases(past, differences, context, work));
   // For deleted objects, only the archive knows how they ended.
   if (find_finished && !running.empty()) {

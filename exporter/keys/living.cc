@@ -7,9 +7,9 @@
 namespace warden::keys {
 
 std::optional<std::string> LivingObjects::Read(const std::string& key) {
-  if (!doubt_.empty()) return std::nullopt;
+  if (!read_error_.empty()) return std::nullopt;
   const auto found = ReadKey(context_.edits, key, context_.Within());
-  if (!found.ok()) doubt_ = found.error().message();
+  if (!found.ok()) read_error_ = found.error().message();
   if (!found.ok() || !*found) return std::nullopt;
   std::string buffer;
   return std::string(context_.encryption.Open(key, (*found)->value, buffer));
@@ -21,13 +21,13 @@ void LivingObjects::ForEach(std::string_view prefix,
   constexpr std::int64_t kLimitMax = 512;
   etcd::KeyRange range = etcd::RangeOfPrefix(prefix);
   range.limit = 1;  // most callers need only the first value
-  while (doubt_.empty()) {
+  while (read_error_.empty()) {
     const Result<etcd::KeyPage> page = context_.edits.Read(range, context_.Within());
     if (page.status().code() == Code::kOutOfRange && range.limit > 1) {
       range.limit /= kGrowth;
       continue;
     }
-    if (!page.ok()) doubt_ = page.error().message();
+    if (!page.ok()) read_error_ = page.error().message();
     if (!page.ok() || !std::ranges::all_of(page->entries, visitor)) return;
     if (!page->has_more || page->entries.empty()) return;
     range.from = page->entries.back().key + '\0';
@@ -39,9 +39,9 @@ std::vector<std::string> LivingObjects::ListFolders(const std::string& root) {
   std::vector<std::string> folders;
   etcd::KeyRange range = etcd::RangeOfPrefix(root);
   range.limit = 1;
-  while (doubt_.empty()) {
+  while (read_error_.empty()) {
     const Result<etcd::KeyPage> page = context_.edits.Read(range, context_.Within());
-    if (!page.ok()) doubt_ = page.error().message();
+    if (!page.ok()) read_error_ = page.error().message();
     if (!page.ok() || page->entries.empty()) break;
     const std::string& name = page->entries.front().key;
     const auto key = kubernetes::ParseKey(name);
@@ -75,8 +75,8 @@ void LivingObjects::ForEachNear(const std::vector<kubernetes::ObjectKey>& keys,
 }
 
 Status LivingObjects::status() const {
-  if (doubt_.empty()) return {};
-  return {Code::kUnavailable, "read the keys of the cluster: " + doubt_};
+  if (read_error_.empty()) return {};
+  return {Code::kUnavailable, "read the keys of the cluster: " + read_error_};
 }
 
 }  // namespace warden::keys

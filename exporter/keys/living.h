@@ -35,13 +35,13 @@ class LivingObjects {
   // Returns kUnavailable if any read has failed.
   Status status() const;
   // The message of that failure, or an empty string.
-  const std::string& doubt() const { return doubt_; }
+  const std::string& doubt() const { return read_error_; }
 
  private:
   std::vector<std::string> ListFolders(const std::string& root);
 
   const CompareContext& context_;
-  std::string doubt_;
+  std::string read_error_;
 };
 
 }  // namespace warden::keys

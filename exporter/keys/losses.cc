@@ -22,15 +22,15 @@ std::optional<kubernetes::ObjectKey> ParseLastingKey(std::string_view key) {
 constexpr const char* kReplaceAgain =
     "pause the tool that creates the object, and add --changed to overwrite it with the old "
     "object; limit this with a selection such as `secrets,configmaps -A`";
-constexpr const char* kLookAtClaim = "run the command again to check the new claim";
+constexpr const char* kCheckNewClaim = "run the command again to check the new claim";
 
-// GitOps creates a pruned object again from its manifest, which can lack the data.
-UnrestoredKey JudgeReplacement(const std::string& name, const kubernetes::ObjectKey& key,
-                               std::string_view old, std::string_view now, LivingObjects& living) {
+// GitOps recreates a pruned object from its manifest, which may lack the data.
+UnrestoredKey ClassifyReplacement(const std::string& name, const kubernetes::ObjectKey& key,
+                                  std::string_view old, std::string_view now, LivingObjects& live) {
   const std::string created = "another object with this name has been created";
-  if (key.is_claim()) return {name, created, true, AdviseOnNewClaim(key, old, now, living)};
+  if (key.is_claim()) return {name, created, true, AdviseOnNewClaim(key, old, now, live)};
   const ObjectWrite write{name, std::string(old), std::string(now)};
-  if (const auto moved = CheckRecreatedService(write, living.context())) return *moved;
+  if (const auto moved = CheckRecreatedService(write, live.context())) return *moved;
   const auto old_content = kubernetes::ReadContent(old);
   const auto content = kubernetes::ReadContent(now);
   if (!old_content || !content) {
@@ -51,10 +51,10 @@ Result<std::vector<UnrestoredKey>> FindReplaced(const Past& past,
                                                 bool after_deletion,
                                                 const CompareContext& context) {
   std::vector<UnrestoredKey> losses;
-  LivingObjects living(context);
+  LivingObjects live(context);
   const auto check = [&](const mvcc::Record& record, const Difference* own) {
     const auto key = ParseLastingKey(record.key);
-    const std::optional<std::string> now = key ? living.Read(own->key) : std::nullopt;
+    const std::optional<std::string> now = key ? live.Read(own->key) : std::nullopt;
     if (!now) return;
     std::string buffer;
     const std::string_view value = context.encryption.Open(record.key, record.value, buffer);
@@ -70,11 +70,11 @@ Result<std::vector<UnrestoredKey>> FindReplaced(const Past& past,
     }
     if (is_same) return;
     UnrestoredKey& loss =
-        losses.emplace_back(JudgeReplacement(own->key, *key, value, *now, living));
+        losses.emplace_back(ClassifyReplacement(own->key, *key, value, *now, live));
     loss.is_failure = key->is_claim() || (loss.is_failure && after_deletion);
   };
   WARDEN_RETURN_IF_ERROR(ForEachChangedObject(past, recreated, context.env.stop, check));
-  WARDEN_RETURN_IF_ERROR(living.status());
+  WARDEN_RETURN_IF_ERROR(live.status());
   return losses;
 }
 
@@ -97,7 +97,7 @@ std::vector<UnrestoredKey> ListLostRaces(const Past& past, const Restored& resto
                                     : "a controller changed the live object in the meantime",
                       .is_failure = !key->is_derived(),
                       .remedy = !each.is_missing() ? "run the command again"
-                                : key->is_claim()  ? kLookAtClaim
+                                : key->is_claim()  ? kCheckNewClaim
                                                    : kReplaceAgain});
   }
 
@@ -114,7 +114,7 @@ Result<std::vector<UnrestoredKey>> FindDeletedAgain(const Past& past, const Sele
                                                     const Restored& restored,
                                                     const CompareContext& context) {
   WARDEN_ASSIGN_OR_RETURN(const Comparison now, Compare(past, selection, true, context));
-  LivingObjects living(context);
+  LivingObjects live(context);
   std::vector<UnrestoredKey> losses;
   for (const Difference& each : now.differences) {
     const auto written = restored.objects.find(each.key);
@@ -125,7 +125,7 @@ Result<std::vector<UnrestoredKey>> FindDeletedAgain(const Past& past, const Sele
       reason = "Kubernetes deleted the object again";
     } else if (each.living_since > written->second) {
       reason = "Kubernetes deleted the object again and created a new one";
-    } else if (kubernetes::IsBeingDeleted(living.Read(each.key).value_or(""))) {
+    } else if (kubernetes::IsBeingDeleted(live.Read(each.key).value_or(""))) {
       reason = "Kubernetes is deleting the object again";
     }
     if (!reason.empty())
@@ -133,8 +133,8 @@ Result<std::vector<UnrestoredKey>> FindDeletedAgain(const Past& past, const Sele
                         !key->is_derived() || (each.is_missing() && key->Is("replicasets")),
                         "stop the controller that deletes the object, and run the command again"});
   }
-  if (living.doubt().empty()) return losses;
-  return Status(Code::kUnavailable, living.doubt());
+  if (live.doubt().empty()) return losses;
+  return Status(Code::kUnavailable, live.doubt());
 }
 
 Status LossesToStatus(const std::vector<UnrestoredKey>& losses) {

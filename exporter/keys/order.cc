@@ -8,7 +8,7 @@
 namespace warden::keys {
 namespace {
 
-constexpr int kRankOfRescue = 1;
+constexpr int kRankOfCancelledDeletions = 1;
 // Kubernetes deletes a token whose service account is missing.
 constexpr int kRankOfAccounts = 10;
 constexpr int kRankOfData = 20;
@@ -34,7 +34,7 @@ int RankAfter(int rank) {
 // and B is written between them, the garbage collector permanently removes its reference to B.
 void RankByOwners(const std::vector<RestoredObject>& objects, const Uids& hidden_owners,
                   std::vector<int>& ranks) {
-  constexpr int kChainMax = 20;  // a longer chain of owners is a circle
+  constexpr int kChainMax = 20;  // a longer chain of owners is a cycle
   std::map<std::string_view, std::size_t> by_uid;
   for (const RestoredObject& each : objects) by_uid[each.object.uid] = each.index;
   bool has_changed = true;
@@ -54,7 +54,7 @@ void RankByOwners(const std::vector<RestoredObject>& objects, const Uids& hidden
   }
 }
 
-// The facts that decide about the unreadable data of one namespace.
+// What determines the rank of one namespace's encrypted data objects.
 struct NamespaceFacts {
   bool is_missing = false;
   // Custom resources are the usual owners of data.
@@ -97,7 +97,7 @@ std::vector<int> RankDifferences(const std::vector<Difference>& differences,
     ranks[i] = std::max(RankOfResource(differences[i].key), is_readable[i] ? 0 : kRankByAge);
   }
   for (std::size_t i = 0; i < differences.size(); ++i) {
-    if (differences[i].rescues_container()) ranks[i] = kRankOfRescue;
+    if (differences[i].rescues_container()) ranks[i] = kRankOfCancelledDeletions;
   }
   RankByOwners(objects, hidden_owners, ranks);
   RankUnreadableData(differences, is_readable, ranks);

@@ -49,8 +49,8 @@ std::vector<UnrestoredKey> FindLocks(const std::vector<Difference>& differences)
   return losses;
 }
 
-Result<std::vector<UnrestoredKey>> FindEndedLeases(const std::vector<Difference>& differences,
-                                                   const CompareContext& context) {
+Result<std::vector<UnrestoredKey>> FindExpiredLeases(const std::vector<Difference>& differences,
+                                                     const CompareContext& context) {
   std::vector<UnrestoredKey> losses;
   if (std::ranges::none_of(differences, &Difference::lease)) return losses;
   WARDEN_ASSIGN_OR_RETURN(
@@ -76,10 +76,9 @@ std::string AdviseOnOwnerless(const kubernetes::ObjectKey& key) {
   return "if the owner is missing and --with-related is not given, add it; otherwise " + otherwise;
 }
 
-// The objects that Kubernetes would delete again. They must not replace living objects.
-std::vector<UnrestoredKey> FindDoomedObjects(const Forecast& forecast,
-                                             const std::vector<Difference>& differences,
-                                             bool is_incident) {
+// Returns the objects that Kubernetes would delete again. They must not replace live objects.
+std::vector<UnrestoredKey> FindObjectsKubernetesWouldDelete(
+    const Forecast& forecast, const std::vector<Difference>& differences, bool is_incident) {
   std::vector<UnrestoredKey> losses;
   for (const Difference& each : differences) {
     const auto key = each.is_object ? kubernetes::ParseKey(each.key) : std::nullopt;
@@ -115,7 +114,7 @@ Result<KeyRestorePlan> PlanKeys(const Past& past, const Selection& selection,
                                                        options.is_incident, context));
   LeaveOut(FindLocks(differences), planned);
   if (options.keep_leases) {
-    WARDEN_ASSIGN_OR_RETURN(const auto ended, FindEndedLeases(differences, context));
+    WARDEN_ASSIGN_OR_RETURN(const auto ended, FindExpiredLeases(differences, context));
     LeaveOut(ended, planned);
   }
   WARDEN_ASSIGN_OR_RETURN(const FinishedWorkCheck work,
@@ -129,14 +128,15 @@ Result<KeyRestorePlan> PlanKeys(const Past& past, const Selection& selection,
   Conflicts conflicts;
   for (bool has_changed = true; has_changed;) {
     WARDEN_ASSIGN_OR_RETURN(const auto writes, ListGuardedWrites(past, differences, context));
-    WARDEN_ASSIGN_OR_RETURN(const auto dangers,
+    WARDEN_ASSIGN_OR_RETURN(const auto unsafe,
                             FindUnsafeWrites(writes, options.is_incident, context));
-    if (LeaveOut(dangers, planned)) continue;
+    if (LeaveOut(unsafe, planned)) continue;
     WARDEN_ASSIGN_OR_RETURN(conflicts, FindConflicts(writes, {}, context));
     has_changed = LeaveOut(conflicts.refused, planned);
     WARDEN_ASSIGN_OR_RETURN(forecast, Foresee(past, differences, !options.keep_leases, context));
     related.merge(forecast.related);
-    has_changed |= LeaveOut(FindDoomedObjects(forecast, differences, options.is_incident), planned);
+    has_changed |= LeaveOut(
+        FindObjectsKubernetesWouldDelete(forecast, differences, options.is_incident), planned);
   }
   for (const Difference& each : differences) {
     const auto key = each.is_object ? kubernetes::ParseKey(each.key) : std::nullopt;

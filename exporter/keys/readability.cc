@@ -19,7 +19,7 @@ namespace {
 
 using Versions = std::set<std::string>;
 
-// The restored values of one resource that are alike.
+// Restored values of one resource that share an encryption key or an API version.
 struct ValueGroup {
   std::size_t count = 0;
   std::string example;
@@ -33,7 +33,7 @@ struct ValueGroup {
   }
 };
 
-// nullopt: the definition cannot be read.
+// Returns nullopt if the CRD cannot be decoded.
 std::optional<Versions> ListVersions(std::string_view definition, bool only_stored) {
   const Result<kubernetes::Decoded> decoded = kubernetes::Decode(definition);
   if (!decoded.ok()) return std::nullopt;
@@ -49,7 +49,8 @@ std::optional<Versions> ListVersions(std::string_view definition, bool only_stor
   return versions;
 }
 
-// A root with a dot is taken for an API group. A real custom resource has its group in its value.
+// A key root that contains a dot is parsed as an API group. A real custom resource also has that
+// group in its value.
 bool FitsKey(const kubernetes::ObjectKey& key, std::string_view value) {
   if (value.starts_with(kubernetes::kCborMark)) return false;
   if (!key.is_custom() || kubernetes::HasUsualRoot(key.root)) return true;
@@ -95,12 +96,12 @@ class ReadabilityCheck {
       if (definition.is_restored) CheckOldDefinition(name, definition);
     }
     if (foreign_.count > 0) {
-      obstacles_.push_back(
+      problems_.push_back(
           {kFormatCheck,
            "cannot validate " + foreign_.Describe() +
                " for Kubernetes, because the key format is unknown or the value is CBOR"});
     }
-    return std::move(obstacles_);
+    return std::move(problems_);
   }
 
  private:
@@ -109,7 +110,7 @@ class ReadabilityCheck {
     std::optional<Versions> stored;
     bool is_restored = false;
   };
-  struct LivingMarks {
+  struct LiveMarks {
     bool has_same = false;
     std::optional<std::string> other;  // the mark of a value that is encrypted in another way
     bool are_configured = true;
@@ -117,10 +118,10 @@ class ReadabilityCheck {
     std::string doubt;
   };
 
-  LivingMarks FindMark(std::string_view folder, const std::string& mark) const {
-    LivingMarks found;
-    LivingObjects living(context_);
-    living.ForEach(folder, [&](const etcd::KeyEntry& entry) {
+  LiveMarks FindMark(std::string_view folder, const std::string& mark) const {
+    LiveMarks found;
+    LivingObjects live(context_);
+    live.ForEach(folder, [&](const etcd::KeyEntry& entry) {
       const std::string_view own = context_.encryption.MarkOf(entry.value);
       found.has_same = own == mark;
       if (!found.has_same) found.other = own;
@@ -129,93 +130,93 @@ class ReadabilityCheck {
       found.are_configured = found.are_configured && found.is_same_configured;
       return !found.has_same;
     });
-    found.doubt = living.doubt();
+    found.doubt = live.doubt();
     return found;
   }
 
-  // For a resource without living values: those that were encrypted alike, or else the Secrets.
-  LivingMarks FindMarkElsewhere(const std::string& mark, const ValueGroup& own) const {
+  // For a resource without live values, checks other resources that used the same encryption key,
+  // and then the Secrets.
+  LiveMarks FindMarkElsewhere(const std::string& mark, const ValueGroup& own) const {
     for (const auto& [kind, group] : by_mark_) {
       if (kind.second != mark) continue;
-      if (LivingMarks living = FindMark(kind.first, mark); living.has_same) return living;
+      if (LiveMarks live = FindMark(kind.first, mark); live.has_same) return live;
     }
     const auto key = kubernetes::ParseKey(own.example);
-    return key ? FindMark(key->KeyOf("secrets/", ""), mark) : LivingMarks();
+    return key ? FindMark(key->KeyOf("secrets/", ""), mark) : LiveMarks();
   }
 
   void CheckEncryption(const std::string& folder, const std::string& mark,
                        const ValueGroup& group) {
-    LivingMarks living = FindMark(folder, mark);
-    if (!living.has_same && !living.other && living.doubt.empty() && !mark.empty()) {
-      living = FindMarkElsewhere(mark, group);
+    LiveMarks live = FindMark(folder, mark);
+    if (!live.has_same && !live.other && live.doubt.empty() && !mark.empty()) {
+      live = FindMarkElsewhere(mark, group);
     }
-    if (living.has_same && !mark.empty() && group.is_configured && !living.is_same_configured) {
-      return obstacles_.push_back({kEncryptionCheck,
-                                   "the API server cannot read " + group.Describe() +
-                                       ": the live values use a different secret named " +
-                                       kubernetes::DescribeMark(mark),
-                                   "take the objects from `keys show --clean --show-secrets`, and "
-                                   "create them with kubectl"});
+    if (live.has_same && !mark.empty() && group.is_configured && !live.is_same_configured) {
+      return problems_.push_back({kEncryptionCheck,
+                                  "the API server cannot read " + group.Describe() +
+                                      ": the live values use a different secret named " +
+                                      kubernetes::DescribeMark(mark),
+                                  "take the objects from `keys show --clean --show-secrets`, and "
+                                  "create them with kubectl"});
     }
-    // A configuration that reads the living values is the current one, so it decides.
-    const bool has_living = living.has_same || living.other;
-    const bool is_current = context_.encryption.is_given() && living.are_configured;
-    const bool passes = is_current && (has_living || !mark.empty())
-                            ? group.is_configured && living.doubt.empty()
-                            : living.has_same || (mark.empty() && !living.other);
+    // A configuration that can read the live values is the current one, so it is authoritative.
+    const bool has_live_values = live.has_same || live.other;
+    const bool is_current = context_.encryption.is_given() && live.are_configured;
+    const bool passes = is_current && (has_live_values || !mark.empty())
+                            ? group.is_configured && live.doubt.empty()
+                            : live.has_same || (mark.empty() && !live.other);
     if (passes) return;
     const auto describe = [](const std::string& each) {
       return each.empty() ? "without encryption" : "with " + kubernetes::DescribeMark(each);
     };
     std::string evidence = "no live value shows that the API server has this key";
-    if (living.other) evidence = "the live values are stored " + describe(*living.other);
+    if (live.other) evidence = "the live values are stored " + describe(*live.other);
     if (is_current && !group.is_configured) evidence = "--encryption-config cannot read that";
-    if (!living.doubt.empty()) evidence = "the live values cannot be read: " + living.doubt;
-    obstacles_.push_back({kEncryptionCheck,
-                          "the API server may be unable to read " + group.Describe() + ", stored " +
-                              describe(mark) + ": " + evidence,
-                          "add the old key or provider to the configuration of all API servers, "
-                          "and specify this file with --encryption-config"});
+    if (!live.doubt.empty()) evidence = "the live values cannot be read: " + live.doubt;
+    problems_.push_back({kEncryptionCheck,
+                         "the API server may be unable to read " + group.Describe() + ", stored " +
+                             describe(mark) + ": " + evidence,
+                         "add the old key or provider to the configuration of all API servers, "
+                         "and specify this file with --encryption-config"});
   }
 
-  // Without a definition, the API server does not read the resource at all.
+  // A missing CRD is harmless, because the API server then does not read the resource at all.
   void CheckVersion(const std::string& key, const std::string& version, const ValueGroup& group) {
     const Definition& old = definitions_[key];
     if (old.is_restored) return;
-    LivingObjects living(context_);
-    const auto definition = living.Read(key);
-    if (!definition && living.doubt().empty()) return;
+    LivingObjects live(context_);
+    const auto definition = live.Read(key);
+    if (!definition && live.doubt().empty()) return;
     const std::optional<Versions> known = ListVersions(definition.value_or(""), false);
     const std::optional<Versions> needed = version.empty() ? old.stored : Versions{version};
     if (!known || !needed) {
-      return obstacles_.push_back(
-          {kVersionCheck,
-           "the version of " + group.Describe() + " cannot be checked: " +
-               (living.doubt().empty() ? "pass --encryption-config" : living.doubt())});
+      return problems_.push_back(
+          {kVersionCheck, "the version of " + group.Describe() + " cannot be checked: " +
+                              (live.doubt().empty() ? "pass --encryption-config" : live.doubt())});
     }
     if (std::ranges::includes(*known, *needed)) return;
-    obstacles_.push_back({kVersionCheck,
-                          "the API server cannot read " + group.Describe() + " of version " +
-                              DescribeVersions(*needed) + ": the definition " +
-                              NameOfDefinition(key) + " has only " + DescribeVersions(*known),
-                          "add the old version to the definition first"});
+    problems_.push_back({kVersionCheck,
+                         "the API server cannot read " + group.Describe() + " of version " +
+                             DescribeVersions(*needed) + ": the definition " +
+                             NameOfDefinition(key) + " has only " + DescribeVersions(*known),
+                         "add the old version to the definition first"});
   }
 
-  // An old definition must not make the living objects unreadable.
+  // Restoring an old CRD must not make the live objects unreadable.
   void CheckOldDefinition(const std::string& key, const Definition& old) {
-    LivingObjects living(context_);
-    const std::optional<Versions> stored = ListVersions(living.Read(key).value_or(""), true);
-    if (!living.doubt().empty()) {
-      return obstacles_.push_back(
+    LivingObjects live(context_);
+    const std::optional<Versions> stored = ListVersions(live.Read(key).value_or(""), true);
+    if (!live.doubt().empty()) {
+      return problems_.push_back(
           {kVersionCheck, fmt::format("the stored versions of {} cannot be checked: {}",
-                                      NameOfDefinition(key), living.doubt())});
+                                      NameOfDefinition(key), live.doubt())});
     }
     if (!stored || !old.versions || std::ranges::includes(*old.versions, *stored)) return;
-    obstacles_.push_back({kVersionCheck,
-                          "live objects are stored in version " + DescribeVersions(*stored) +
-                              ", but the old definition " + NameOfDefinition(key) + " has only " +
-                              DescribeVersions(*old.versions),
-                          "exclude the definition"});
+    problems_.push_back({kVersionCheck,
+                         "live objects are stored in version " + DescribeVersions(*stored) +
+                             ", but the old definition " + NameOfDefinition(key) + " has only " +
+                             DescribeVersions(*old.versions),
+                         "exclude the definition"});
   }
 
   static std::string NameOfDefinition(const std::string& key) {
@@ -226,11 +227,11 @@ class ReadabilityCheck {
   }
 
   const CompareContext& context_;
-  std::map<std::pair<std::string, std::string>, ValueGroup> by_mark_;     // with the folder
-  std::map<std::pair<std::string, std::string>, ValueGroup> by_version_;  // with the definition
-  std::map<std::string, Definition> definitions_;                         // of the snapshot
+  std::map<std::pair<std::string, std::string>, ValueGroup> by_mark_;     // by folder and mark
+  std::map<std::pair<std::string, std::string>, ValueGroup> by_version_;  // by CRD and version
+  std::map<std::string, Definition> definitions_;                         // the snapshot's CRDs
   ValueGroup foreign_;
-  std::vector<ReadabilityProblem> obstacles_;
+  std::vector<ReadabilityProblem> problems_;
 };
 
 }  // namespace

@@ -37,7 +37,7 @@ std::string FindImplicitOwner(const kubernetes::ObjectKey& key, std::string_view
 class RelatedKeyFinder {
  public:
   RelatedKeyFinder(const CompareContext& context, Forecast& forecast)
-      : context_(context), living_(context), forecast_(forecast) {}
+      : context_(context), live_(context), forecast_(forecast) {}
 
   void Note(const mvcc::Record& record, bool is_restored) {
     const auto key = kubernetes::ParseKey(record.key);
@@ -53,7 +53,7 @@ class RelatedKeyFinder {
                                               "spec.persistentVolumeReclaimPolicy") == "Delete"};
     }
     if (is_restored) return NoteRestored(name, *key, value);
-    // A definition takes its objects with it, as an owner does.
+    // Deleting a CRD deletes its objects, so it counts as their owner.
     if (key->is_custom()) owned_.insert({key->Resource(), {name, name}});
     const std::string implicit_owner = FindImplicitOwner(*key, value);
     if (!implicit_owner.empty()) owned_.insert({implicit_owner, {name, name}});
@@ -68,11 +68,11 @@ class RelatedKeyFinder {
     for (const Claim& claim : claims_) CheckVolume(claim);
     CheckOwned();
     if (unreadable_ > 0) {
-      Remark("the volumes or Endpoints of " + Count(unreadable_, "object") +
-             " could not be checked, because values are encrypted; pass --encryption-config");
+      AddNote("the volumes or Endpoints of " + Count(unreadable_, "object") +
+              " could not be checked, because values are encrypted; pass --encryption-config");
     }
-    if (!living_.doubt().empty()) {
-      Remark("not all definitions and volumes could be checked: " + living_.doubt());
+    if (!live_.doubt().empty()) {
+      AddNote("not all definitions and volumes could be checked: " + live_.doubt());
     }
   }
 
@@ -91,7 +91,7 @@ class RelatedKeyFinder {
     std::string uid;
   };
 
-  void Remark(std::string text) { forecast_.remarks.push_back(std::move(text)); }
+  void AddNote(std::string text) { forecast_.remarks.push_back(std::move(text)); }
 
   void NoteRestored(const std::string& name, const kubernetes::ObjectKey& key,
                     std::string_view value) {
@@ -111,37 +111,37 @@ class RelatedKeyFinder {
     }
   }
 
-  bool IsMissing(const std::string& key) { return !living_.Read(key) && living_.doubt().empty(); }
+  bool IsMissing(const std::string& key) { return !live_.Read(key) && live_.doubt().empty(); }
 
   void CheckDefinition(const std::string& key) {
     const auto saved = saved_.find(key);
     if (saved == saved_.end() || saved->second.is_restored || !IsMissing(key)) return;
-    Remark("the API server does not serve objects whose definition is missing: " +
-           mvcc::PrintableKey(key));
+    AddNote("the API server does not serve objects whose definition is missing: " +
+            mvcc::PrintableKey(key));
     forecast_.related.insert(key);
   }
 
   void CheckVolume(const Claim& claim) {
     const auto saved = saved_.find(claim.volume);
     if (saved != saved_.end() && saved->second.is_restored) return;
-    const std::optional<std::string> living = living_.Read(claim.volume);
+    const std::optional<std::string> live = live_.Read(claim.volume);
     const std::string lost = "the claim " + mvcc::PrintableKey(claim.key) +
                              " will be Lost, because its volume " +
                              mvcc::PrintableKey(claim.volume);
-    if (living) {
-      const std::string holder = TextAt(DecodeOrNull(*living), "spec.claimRef.uid");
-      if (kubernetes::IsBeingDeleted(*living)) return Remark(lost + " is being deleted");
-      if (!holder.empty() && holder != claim.uid) Remark(lost + " belongs to another claim now");
-    } else if (!living_.doubt().empty()) {
+    if (live) {
+      const std::string holder = TextAt(DecodeOrNull(*live), "spec.claimRef.uid");
+      if (kubernetes::IsBeingDeleted(*live)) return AddNote(lost + " is being deleted");
+      if (!holder.empty() && holder != claim.uid) AddNote(lost + " belongs to another claim now");
+    } else if (!live_.doubt().empty()) {
       return;
     } else if (saved == saved_.end()) {
-      Remark(lost + " is missing, also in the backup");
+      AddNote(lost + " is missing, also in the backup");
     } else if (saved->second.is_deleted_with_claim) {
-      Remark(lost +
-             " is missing. Its reclaim policy was Delete, so its storage is probably gone; if the "
-             "storage exists, restore the key of the volume as well");
+      AddNote(lost +
+              " is missing. Its reclaim policy was Delete, so its storage is probably gone; if the "
+              "storage exists, restore the key of the volume as well");
     } else {
-      Remark(lost + " is missing");
+      AddNote(lost + " is missing");
       forecast_.related.insert(claim.volume);
     }
   }
@@ -161,16 +161,16 @@ class RelatedKeyFinder {
       }
     }
     if (missing.empty()) return;
-    Remark("the selected objects have owned " + Count(missing.size(), "missing object") + ": " +
-           ListNames(missing));
+    AddNote("the selected objects have owned " + Count(missing.size(), "missing object") + ": " +
+            ListNames(missing));
   }
 
   const CompareContext& context_;
-  LivingObjects living_;
+  LivingObjects live_;
   Forecast& forecast_;
-  std::map<std::string, Saved> saved_;       // the definitions and volumes of the snapshot
+  std::map<std::string, Saved> saved_;       // the snapshot's CRDs and volumes
   std::multimap<std::string, Owned> owned_;  // the objects outside of the plan, by their owners
-  // The restored objects have these:
+  // The UIDs, CRDs and PVCs that were collected from the restored objects.
   std::vector<std::string> uids_;
   std::set<std::string> definitions_;
   std::vector<Claim> claims_;
@@ -181,12 +181,12 @@ class RelatedKeyFinder {
 
 Status LookBeyondSelection(const Past& past, const std::vector<Difference>& differences,
                            const CompareContext& context, Forecast& forecast) {
-  RelatedKeyFinder surroundings(context, forecast);
+  RelatedKeyFinder finder(context, forecast);
   WARDEN_RETURN_IF_ERROR(ForEachObject(past, differences, context.env.stop,
                                        [&](const mvcc::Record& record, const Difference* own) {
-                                         surroundings.Note(record, own != nullptr);
+                                         finder.Note(record, own != nullptr);
                                        }));
-  surroundings.Finish();
+  finder.Finish();
   return {};
 }
 

@@ -36,18 +36,18 @@ etcd::ClusterView ObserveCluster(const Context& context) {
 }
 
 // Says why the snapshot seems to belong to another cluster. Empty: nothing suggests that.
-std::string DescribeClusterMismatch(const RestoreSource& source, std::uint64_t living_id,
-                                    const etcd::MemberList& living) {
+std::string DescribeClusterMismatch(const RestoreSource& source, std::uint64_t live_cluster_id,
+                                    const etcd::MemberList& live_members) {
   if (source.cluster_id != 0) {
-    if (source.lineage.AreRelated(source.cluster_id, living_id)) return "";
+    if (source.lineage.AreRelated(source.cluster_id, live_cluster_id)) return "";
     return "the backup belongs to cluster " + FormatId(source.cluster_id) +
-           ", and the endpoints to cluster " + FormatId(living_id);
+           ", and the endpoints to cluster " + FormatId(live_cluster_id);
   }
   const etcd::MemberList& old = source.keys.contents().members;
   const bool has_common = std::ranges::any_of(old, [&](const etcd::Member& member) {
-    return std::ranges::count(living, member.id, &etcd::Member::id) > 0;
+    return std::ranges::count(live_members, member.id, &etcd::Member::id) > 0;
   });
-  if (old.empty() || living.empty() || has_common) return "";
+  if (old.empty() || live_members.empty() || has_common) return "";
   return "the cluster has none of the members that are in the backup";
 }
 
@@ -111,7 +111,7 @@ Result<KeyRestorer> KeyRestorer::Prepare(const RestoreSource& source, const Rest
   if (source.later_values != nullptr) past.Overlay(*source.later_values);
   KeyRestorer restorer(std::move(past), source.name, options, context);
   WARDEN_RETURN_IF_ERROR(restorer.Plan(source));
-  // Nothing of a damaged file may be printed or written.
+  // Nothing from a damaged file may be printed or written.
   WARDEN_RETURN_IF_ERROR(source.verify());
   return restorer;
 }
@@ -178,18 +178,18 @@ CompareContext KeyRestorer::MakeCompareContext() const {
 }
 
 Status KeyRestorer::CheckReadability(const CompareContext& context) {
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<ReadabilityProblem> obstacles,
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<ReadabilityProblem> problems,
                           FindUnreadable(past_, report_.plan.differences, context));
-  for (ReadabilityProblem each : obstacles) {
+  for (ReadabilityProblem each : problems) {
     const bool is_ignored = std::ranges::count(options_.ignored, each.check) > 0;
     if (!is_ignored) {
       std::string& last = each.remedy.empty() ? each.text : each.remedy;
       last += ". An unreadable value breaks the API server, so it is written only with --ignore ";
       last += each.check;
     }
-    Status obstacle(Code::kFailedPrecondition, std::move(each.text), std::move(each.remedy));
-    if (!is_ignored && !options_.is_preview) return obstacle;
-    report_.remarks.push_back(obstacle.message());
+    Status blocker(Code::kFailedPrecondition, std::move(each.text), std::move(each.remedy));
+    if (!is_ignored && !options_.is_preview) return blocker;
+    report_.remarks.push_back(blocker.message());
   }
   return {};
 }
@@ -212,12 +212,12 @@ Status KeyRestorer::CheckCluster(const RestoreSource& source) {
   }
   const Room room = FindRoom(view, options_.configured_quota, report_.plan.differences);
   if (!room.remark.empty()) report_.remarks.push_back(room.remark);
-  return RefuseOrRemark(room.obstacle);
+  return RefuseUnlessPreview(room.obstacle);
 }
 
-Status KeyRestorer::RefuseOrRemark(const Status& obstacle) {
-  if (obstacle.ok() || !options_.is_preview) return obstacle;
-  report_.remarks.push_back(obstacle.Format(context_.env.progress.printer()));
+Status KeyRestorer::RefuseUnlessPreview(const Status& blocker) {
+  if (blocker.ok() || !options_.is_preview) return blocker;
+  report_.remarks.push_back(blocker.Format(context_.env.progress.printer()));
   return {};
 }
 
@@ -282,7 +282,7 @@ Status KeyRestorer::RewriteDuringDeletion(ReceiptWriter& receipt) {
     WARDEN_ASSIGN_OR_RETURN(KeyRestorePlan next,
                             PlanKeys(past_, options_.selection, options, MakeCompareContext()));
     if (std::ranges::none_of(next.plan.differences, is_lasting)) {
-      // This plan also judges the objects that a controller has won.
+      // This plan also covers the objects that a controller wrote first.
       std::erase_if(report_.restored.left,
                     [](const LeftKey& each) { return each.why != Ending::kTooLarge; });
       std::ranges::move(next.losses, std::back_inserter(report_.losses));
@@ -350,7 +350,7 @@ Result<UndoReport> UndoRestore(const Files::Path& receipt, int keys_per_second,
   wishes.deletes_first = IsFull(ObserveCluster(context));
   report.status =
       Undo(written, context.edits, context.env.clock, wishes, context.env.stop, report.undone);
-  // The receipt belongs to another cluster, so nothing was changed.
+  // The undo file belongs to another cluster, so nothing was changed.
   if (report.status.code() == Code::kFailedPrecondition) return report;
   if (!written.ended) {
     report.warning =

@@ -42,7 +42,7 @@ struct RestoreOptions {
   std::vector<std::string> namespaces = {};  // Kubernetes namespaces; see ResolveNames
   bool with_changed = false;                 // also write the old values of changed keys
   bool keep_leases = true;
-  bool is_preview = true;  // write nothing, and report obstacles as remarks instead of errors
+  bool is_preview = true;  // write nothing, and report blockers as notes instead of errors
   bool allows_other_cluster = false;
   std::optional<std::uint64_t> configured_quota = std::nullopt;
   std::string lock_prefix = {};  // the backup lock's keys, which are never restored
@@ -100,8 +100,8 @@ class KeyRestorer {
   Status VerifyWrittenObjects();
   CompareContext MakeCompareContext() const;
   Status CheckCluster(const RestoreSource& source);
-  // In a preview, an obstacle is only a remark.
-  Status RefuseOrRemark(const Status& obstacle);
+  // Returns the blocker, or only adds it to the report in a preview.
+  Status RefuseUnlessPreview(const Status& blocker);
 
   Past past_;
   std::string source_name_;

@@ -12,19 +12,20 @@
 namespace warden::keys {
 namespace {
 
-// A user may have the right to read only the selected keys.
-Result<std::int64_t> AskForRevision(const Context& living, const kubernetes::Selector& selector) {
-  const WaitNotice notice(living.env.progress, "the cluster");
-  const auto ask = [&](const std::string& key) -> Result<std::int64_t> {
+// Falls back to a selected key, because the user may be allowed to read only those.
+Result<std::int64_t> ReadCurrentRevision(const Context& context,
+                                         const kubernetes::Selector& selector) {
+  const WaitNotice notice(context.env.progress, "the cluster");
+  const auto read_revision = [&](const std::string& key) -> Result<std::int64_t> {
     WARDEN_ASSIGN_OR_RETURN(
         const etcd::KeyPage page,
-        living.edits.Read({.from = key, .end = {}}, living.env.After(living.call_timeout)));
+        context.edits.Read({.from = key, .end = {}}, context.env.After(context.call_timeout)));
     return page.revision;
   };
-  Result<std::int64_t> revision = ask("/registry/");
+  Result<std::int64_t> revision = read_revision("/registry/");
   if (revision.status().code() != Code::kPermissionDenied) return revision;
-  if (!selector.prefixes.empty()) return ask(selector.prefixes.front());
-  return selector.names.empty() ? revision : ask(*selector.names.begin());
+  if (!selector.prefixes.empty()) return read_revision(selector.prefixes.front());
+  return selector.names.empty() ? revision : read_revision(*selector.names.begin());
 }
 
 // Only the archive knows what has happened after a state.
@@ -67,13 +68,13 @@ std::vector<std::string> ListSourceArguments(const OpenedSource& opened,
 
 Result<std::unique_ptr<OpenedSource>> OpenSource(const SourceOptions& wanted,
                                                  kubernetes::Selector selector,
-                                                 RestoreOptions& options, const Context& living,
+                                                 RestoreOptions& options, const Context& context,
                                                  const Env& env) {
   const recovery_point::Request& request = wanted.request;
   history::StateBefore state{request};
   if (wanted.before) {
     history::EventSearch search = *wanted.before;
-    const Result<std::int64_t> living_revision = AskForRevision(living, selector);
+    const Result<std::int64_t> living_revision = ReadCurrentRevision(context, selector);
     // A named incident needs no revision, so the user may lack the permission for this key. Any
     // other error would recur in the plan, after the slow work of assembling the state.
     const bool can_continue =

@@ -28,7 +28,7 @@ struct OpenedSource {
 // outlive the result. Returns the errors of history::FindStateBefore and recovery_point::Open.
 Result<std::unique_ptr<OpenedSource>> OpenSource(const SourceOptions& wanted,
                                                  kubernetes::Selector selector,
-                                                 RestoreOptions& options, const Context& living,
+                                                 RestoreOptions& options, const Context& context,
                                                  const Env& env);
 
 }  // namespace warden::keys

@@ -18,18 +18,18 @@ using kubernetes::Object;
 using kubernetes::ObjectKey;
 using Names = std::set<std::string, std::less<>>;
 
-void CollectTexts(const ParsedJson& json, Names& texts) {
-  if (json.is_string()) texts.insert(json.get<std::string>());
+void CollectStrings(const ParsedJson& json, Names& strings) {
+  if (json.is_string()) strings.insert(json.get<std::string>());
   if (!json.is_structured()) return;
-  for (const ParsedJson& each : json) CollectTexts(each, texts);
+  for (const ParsedJson& each : json) CollectStrings(each, strings);
 }
 
-// A living object near the keys that the undo would delete.
-struct Neighbour {
-  Object object;            // without a uid if it is encrypted
-  Names texts = {};         // of the content: the names of all that the object can use
-  std::string volume = {};  // of a claim: the key of its living volume
-  bool destroys = false;    // the deletion of this claim deletes its volume
+// A live object that may depend on the keys that the undo would delete.
+struct NearbyObject {
+  Object object;                // has no UID if the value is encrypted
+  Names strings = {};           // all strings in its content, which may be references
+  std::string volume = {};      // for a PVC, the key of its live volume
+  bool deletes_volume = false;  // deleting this PVC also deletes its volume
 };
 
 // Finds the objects that must stay, because an object that stays needs them.
@@ -37,18 +37,18 @@ class DependencyCheck {
  public:
   // The cluster had `revision_before` when the restore began.
   DependencyCheck(Names deleted, std::int64_t revision_before, const CompareContext& context)
-      : deleted_(std::move(deleted)), revision_before_(revision_before), living_(context) {}
+      : deleted_(std::move(deleted)), revision_before_(revision_before), live_(context) {}
 
   // Returns the reason for each key that must stay.
   Result<std::map<std::string, std::string>> Find() {
-    ReadNeighbours();
-    WARDEN_RETURN_IF_ERROR(living_.status());
+    ReadNearbyObjects();
+    WARDEN_RETURN_IF_ERROR(live_.status());
     for (std::size_t before = deleted_.size() + 1; deleted_.size() < before;) {
       before = deleted_.size();
-      const Names going = FindGoing();
-      for (const auto& [name, each] : neighbours_) {
-        if (!going.contains(name)) KeepNeedsOf(name, each);
-        if (each.destroys && !deleted_.contains(each.volume)) {
+      const Names disappearing = FindDisappearing();
+      for (const auto& [name, each] : nearby_) {
+        if (!disappearing.contains(name)) KeepDependenciesOf(name, each);
+        if (each.deletes_volume && !deleted_.contains(each.volume)) {
           Keep(name, "Kubernetes would delete the live volume " + mvcc::PrintableKey(each.volume));
         }
       }
@@ -57,14 +57,14 @@ class DependencyCheck {
   }
 
  private:
-  void ReadNeighbours() {
+  void ReadNearbyObjects() {
     std::vector<ObjectKey> keys;
     for (const std::string& name : deleted_) {
       const ObjectKey& key = keys.emplace_back(kubernetes::ParseKey(name).value_or(ObjectKey()));
-      spaces_.emplace(key.name_space);
-      if (key.is_namespace()) Add(name, living_.Read(name).value_or(""));
+      namespaces_.emplace(key.name_space);
+      if (key.is_namespace()) Add(name, live_.Read(name).value_or(""));
     }
-    living_.ForEachNear(
+    live_.ForEachNear(
         keys, [&](const ObjectKey& /*key*/, const etcd::KeyEntry& entry, std::string_view value) {
           Add(entry.key, value);
           if (entry.create_revision <= revision_before_) older_.insert(entry.key);
@@ -74,53 +74,55 @@ class DependencyCheck {
   void Add(const std::string& name, std::string_view value) {
     const auto key = kubernetes::ParseKey(name);
     if (!key || key->is_transient()) return;
-    Neighbour& added = neighbours_[name];
+    NearbyObject& added = nearby_[name];
     added.object = kubernetes::ParseObject(value).value_or(Object());
     if (!added.object.uid.empty()) keys_[added.object.uid] = name;
     if (deleted_.contains(name)) {
       for (const kubernetes::Owner& owner : added.object.owners) owned_.emplace(owner.uid, name);
       if (key->is_data() || key->Is("roles")) data_.emplace(key->name_space, name);
     }
-    if (!spaces_.contains(key->name_space) && !key->is_claim()) return;
+    if (!namespaces_.contains(key->name_space) && !key->is_claim()) return;
     std::optional<ParsedJson> content = kubernetes::ReadContent(value);
     if (!content) return;
     content->erase("metadata");
-    CollectTexts(*content, added.texts);
-    const std::string volume = key->is_claim() ? FindLivingVolume(*key, value, living_) : "";
+    CollectStrings(*content, added.strings);
+    const std::string volume = key->is_claim() ? FindLivingVolume(*key, value, live_) : "";
     if (volume.empty()) return;
     added.volume = key->KeyOf(kubernetes::kVolumes, volume);
-    const auto stored = kubernetes::Decode(living_.Read(added.volume).value_or(""));
-    added.destroys =
+    const auto stored = kubernetes::Decode(live_.Read(added.volume).value_or(""));
+    added.deletes_volume =
         !stored.ok() ||
         kubernetes::TextAt(stored->json, "spec.persistentVolumeReclaimPolicy") == "Delete";
   }
 
-  // The deleted keys, and what Kubernetes then deletes by itself or needs no longer.
-  Names FindGoing() const {
-    Names going = deleted_;
-    for (std::size_t before = 0; before < going.size();) {
-      before = going.size();
-      for (const auto& [name, each] : neighbours_) {
+  // Returns the keys that the undo deletes, and those that Kubernetes then deletes or no longer
+  // needs.
+  Names FindDisappearing() const {
+    Names disappearing = deleted_;
+    for (std::size_t before = 0; before < disappearing.size();) {
+      before = disappearing.size();
+      for (const auto& [name, each] : nearby_) {
         const ObjectKey key = kubernetes::ParseKey(name).value_or(ObjectKey());
-        const auto is_going = [&](const kubernetes::Owner& owner) {
-          return keys_.contains(owner.uid) && going.contains(keys_.at(owner.uid));
+        const auto is_disappearing = [&](const kubernetes::Owner& owner) {
+          return keys_.contains(owner.uid) && disappearing.contains(keys_.at(owner.uid));
         };
         const std::vector<kubernetes::Owner>& owners = each.object.owners;
         const bool is_automatic =
             key.is_derived() && !key.is_workload() &&
             deleted_.contains(key.KeyOf(kubernetes::kNamespaces, key.name_space));
-        // A restored owner can adopt pods that have run all the time.
-        const bool is_precious =
+        // A restored owner can adopt pods that predate the restore.
+        const bool must_keep =
             key.holds_data() || (older_.contains(name) && !each.object.is_being_deleted);
-        const bool goes =
-            owners.empty() ? is_automatic : !is_precious && std::ranges::all_of(owners, is_going);
-        if (goes) going.insert(name);
+        const bool disappears = owners.empty()
+                                    ? is_automatic
+                                    : !must_keep && std::ranges::all_of(owners, is_disappearing);
+        if (disappears) disappearing.insert(name);
       }
     }
-    return going;
+    return disappearing;
   }
 
-  void KeepNeedsOf(const std::string& name, const Neighbour& user) {
+  void KeepDependenciesOf(const std::string& name, const NearbyObject& user) {
     const ObjectKey key = kubernetes::ParseKey(name).value_or(ObjectKey());
     const std::string reason = mvcc::PrintableKey(name) + " remains and needs this object";
     for (const std::string& container : key.Containers()) Keep(container, reason);
@@ -134,7 +136,7 @@ class DependencyCheck {
     const auto [first, last] = data_.equal_range(std::string(key.name_space));
     for (auto each = first; each != last; ++each) {
       const std::string_view data = each->second;
-      if (is_unread || user.texts.contains(data.substr(data.rfind('/') + 1)))
+      if (is_unread || user.strings.contains(data.substr(data.rfind('/') + 1)))
         Keep(each->second, mvcc::PrintableKey(name) + " remains and may use this object");
     }
   }
@@ -145,12 +147,12 @@ class DependencyCheck {
 
   Names deleted_;
   const std::int64_t revision_before_;
-  Names spaces_;  // of the deleted keys
-  Names older_;   // the neighbours that were created before the restore
-  LivingObjects living_;
-  std::map<std::string, Neighbour> neighbours_;
-  std::map<std::string, std::string> keys_;  // of the neighbours, by their uids
-  // The deleted keys by the uids of their owners, and those with data by their namespaces.
+  Names namespaces_;  // the namespaces of the deleted keys
+  Names older_;       // nearby objects that predate the restore
+  LivingObjects live_;
+  std::map<std::string, NearbyObject> nearby_;
+  std::map<std::string, std::string> keys_;  // the keys of nearby objects, by UID
+  // The deleted keys by their owner's UID, and those that hold data by namespace.
   std::multimap<std::string, std::string> owned_;
   std::multimap<std::string, std::string> data_;
   std::map<std::string, std::string> kept_;
@@ -177,29 +179,28 @@ ObjectWrite DescribePutBack(const etcd::KeyEntry& now, const OldValue& old,
 }
 
 // Whether an owner of the old value exists, or comes back too.
-bool HasOwner(const ObjectWrite& write, const Names& returning, LivingObjects& living) {
+bool HasOwner(const ObjectWrite& write, const Names& returning, LivingObjects& live) {
   const auto key = kubernetes::ParseKey(write.key);
   const Object object = kubernetes::ParseObject(write.old).value_or(Object());
   const auto exists = [&](const kubernetes::Owner& owner) {
     return returning.contains(owner.uid) ||
            std::ranges::any_of(owner.KeysFor(*key), [&](const std::string& name) {
-             return kubernetes::ParseObject(living.Read(name).value_or(""))
-                        .value_or(Object())
-                        .uid == owner.uid;
+             return kubernetes::ParseObject(live.Read(name).value_or("")).value_or(Object()).uid ==
+                    owner.uid;
            });
   };
   return !key || object.owners.empty() || std::ranges::any_of(object.owners, exists);
 }
 
-// The values that an undo puts back pass the guards of a restore.
+// Applies a restore's safety checks to the values that the undo puts back.
 Status GuardOldValues(std::vector<ObjectWrite> writes, const Names& deleted,
                       const CompareContext& context, UndoPlan& plan) {
-  LivingObjects living(context);
+  LivingObjects live(context);
   while (true) {
-    WARDEN_ASSIGN_OR_RETURN(const std::vector<UnrestoredKey> dangers,
+    WARDEN_ASSIGN_OR_RETURN(const std::vector<UnrestoredKey> unsafe,
                             FindUnsafeWrites(writes, false, context));
     std::map<std::string, std::string> reasons;
-    for (const UnrestoredKey& each : dangers) reasons.emplace(each.key, each.reason);
+    for (const UnrestoredKey& each : unsafe) reasons.emplace(each.key, each.reason);
     WARDEN_ASSIGN_OR_RETURN(const Conflicts conflicts, FindConflicts(writes, deleted, context));
     std::map<std::string, Remedy> remedies;
     for (const UnrestoredKey& each : conflicts.refused) {
@@ -210,12 +211,12 @@ Status GuardOldValues(std::vector<ObjectWrite> writes, const Names& deleted,
       returning.insert(kubernetes::ParseObject(each.old).value_or(Object()).uid);
     }
     for (const ObjectWrite& each : writes) {
-      if (!HasOwner(each, returning, living)) {
+      if (!HasOwner(each, returning, live)) {
         reasons.emplace(
             each.key, "the owner of the old value is gone, so Kubernetes would delete the object");
       }
     }
-    if (reasons.empty()) return living.status();
+    if (reasons.empty()) return live.status();
     Leave(reasons, plan, std::move(remedies));
     std::erase_if(writes, [&](const ObjectWrite& each) { return reasons.contains(each.key); });
   }
@@ -223,19 +224,18 @@ Status GuardOldValues(std::vector<ObjectWrite> writes, const Names& deleted,
 
 }  // namespace
 
-bool IsAsRestored(const ReceiptKey& key, const etcd::KeyEntry& living,
+bool IsAsRestored(const ReceiptKey& key, const etcd::KeyEntry& live,
                   const kubernetes::EncryptionKeys& encryption) {
-  if (key.outcome == Outcome::kUnknown ? key.Matches(living)
-                                       : key.revision == living.mod_revision) {
+  if (key.outcome == Outcome::kUnknown ? key.Matches(live) : key.revision == live.mod_revision) {
     return true;
   }
   const auto parsed = kubernetes::ParseKey(key.key);
   std::string buffer;
-  const std::string_view value = encryption.Open(key.key, living.value, buffer);
+  const std::string_view value = encryption.Open(key.key, live.value, buffer);
   const auto now = IdentifyObject(key.key, value);
   if (!parsed || !key.object || !now || now->uid != key.object->uid) return false;
-  // People also write objects of these kinds. A controller owns its objects, or marks its
-  // Endpoints.
+  // Users also write objects of these kinds. A generated one has an owner or, for Endpoints, the
+  // controller's annotation or label.
   const bool is_of_controller =
       parsed->Is("endpoints") ? value.find("endpoints.kubernetes.io/") != std::string_view::npos
                               : !kubernetes::ParseObject(value).value_or(Object()).owners.empty();
@@ -246,7 +246,7 @@ bool IsAsRestored(const ReceiptKey& key, const etcd::KeyEntry& living,
 Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareContext& context) {
   UndoPlan plan;
   std::vector<ObjectWrite> writes;
-  std::set<std::string_view> seen;  // a rescue can write a key twice
+  std::set<std::string_view> seen;  // cancelling a deletion can write a key twice
   Names objects;
   for (auto key = receipt.keys.rbegin(); key != receipt.keys.rend(); ++key) {
     if (key->outcome == Outcome::kLeft || !seen.insert(key->key).second) continue;

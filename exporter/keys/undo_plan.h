@@ -32,7 +32,7 @@ Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareContext& context)
 
 // Whether the live key is still what the restore wrote. Changes to an object's status are ignored,
 // as are all changes to an object that a controller generates.
-bool IsAsRestored(const ReceiptKey& key, const etcd::KeyEntry& living,
+bool IsAsRestored(const ReceiptKey& key, const etcd::KeyEntry& live,
                   const kubernetes::EncryptionKeys& encryption);
 
 }  // namespace warden::keys

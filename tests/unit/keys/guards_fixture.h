@@ -11,7 +11,7 @@
 
 namespace warden::keys {
 
-// The keys are those of a tenant, so that no guard can rely on /registry/.
+// The keys use a custom --etcd-prefix, so that no check can rely on /registry/.
 class GuardsTest : public KeysTest {
  protected:
   GuardsTest() { edits_.Put(space_, Make("n")); }
@@ -21,7 +21,7 @@ class GuardsTest : public KeysTest {
     return R"({"apiVersion":"v1","metadata":{"namespace":"pay","uid":")" + uid + "\"" + metadata +
            "}" + (more.empty() ? "" : "," + more) + "}";
   }
-  static std::string Dying(const std::string& uid) {
+  static std::string Terminating(const std::string& uid) {
     return Make(uid, "", R"(,"deletionTimestamp":"t")");
   }
   static std::string OwnedBy(const std::string& uid) {

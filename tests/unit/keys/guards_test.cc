@@ -1,4 +1,4 @@
-// Living data outranks old data: what a restore and its undo leave alone.
+// Tests the safety checks that protect live data from a restore and its undo.
 #include "tests/unit/keys/guards_fixture.h"
 #include "tests/unit/support/golden_text.h"
 #include "tests/unit/support/has_parts.h"
@@ -6,7 +6,7 @@
 namespace warden::keys {
 namespace {
 
-TEST_F(GuardsTest, AClaimWithALivingVolumeIsNeverReplaced) {
+TEST_F(GuardsTest, AClaimWithALiveVolumeIsNeverReplaced) {
   SetSnapshot({{claim_, Claim("old")}});
   edits_.Put(claim_, Claim("new"));
   edits_.Put(volumes_ + "new", Volume("new", "Delete"));
@@ -78,7 +78,7 @@ TEST_F(GuardsTest, TheRecordsOfTheApiServerDoNotCountAsEncrypted) {
   EXPECT_EQ(Restore().message(), "");
 }
 
-TEST_F(GuardsTest, TheOwnerOfALivingNamespaceIsNeverReplaced) {
+TEST_F(GuardsTest, TheOwnerOfALiveNamespaceIsNeverReplaced) {
   const std::string profile = "/a/example.com/profiles/alice";
   SetSnapshot({{profile, Make("old", R"("group":"example.com/v1")")}});
   edits_.Put(profile, Make("new"));
@@ -88,7 +88,7 @@ TEST_F(GuardsTest, TheOwnerOfALivingNamespaceIsNeverReplaced) {
   EXPECT_TRUE(edits_.transactions.empty());
 }
 
-TEST_F(GuardsTest, AnUndoTakesNoOwnerFromALivingClaim) {
+TEST_F(GuardsTest, AnUndoDoesNotOrphanALiveClaim) {
   const std::string tenant = "/a/example.com/tenants/t";
   SetSnapshot({{set_, Make("old")}, {tenant, Make("t", R"("group":"example.com/v1")")}});
   edits_.Put(set_, Make("new"));
@@ -101,7 +101,7 @@ TEST_F(GuardsTest, AnUndoTakesNoOwnerFromALivingClaim) {
   EXPECT_TRUE(edits_.ValueOf(tenant));
 }
 
-TEST_F(GuardsTest, AnUndoTakesNoOwnerFromAPodThatIsOlderThanTheRestore) {
+TEST_F(GuardsTest, AnUndoDoesNotOrphanAPodThatPredatesTheRestore) {
   SetSnapshot({{set_, Make("set")}});
   for (const bool is_older : {false, true}) {
     if (is_older) edits_.Put(pod_, Make("pod"));
@@ -153,7 +153,7 @@ TEST_F(GuardsTest, OldRecordsOfHelmNeverHideANewRelease) {
   EXPECT_TRUE(edits_.transactions.empty());
 }
 
-TEST_F(GuardsTest, TheOwnerOfALivingClaimIsNeverReplaced) {
+TEST_F(GuardsTest, TheOwnerOfALiveClaimIsNeverReplaced) {
   SetSnapshot({{set_, Make("old", R"("spec":1)")}});
   edits_.Put(set_, Make("new"));
   edits_.Put(claim_, Claim("c", OwnedBy("new")));
@@ -164,8 +164,8 @@ TEST_F(GuardsTest, TheOwnerOfALivingClaimIsNeverReplaced) {
   EXPECT_EQ(edits_.ValueOf(set_), Make("new"));
 }
 
-TEST_F(GuardsTest, NoOldValueMakesKubernetesDeleteALivingObject) {
-  SetSnapshot({{space_, Dying("n")},
+TEST_F(GuardsTest, NoOldValueMakesKubernetesDeleteALiveObject) {
+  SetSnapshot({{space_, Terminating("n")},
                {secret_, Make("s", "", OwnedBy("gone"))},
                {volumes_ + "v", Volume("c", "Delete")}});
   edits_.Put(secret_, Make("s"));
@@ -176,10 +176,10 @@ TEST_F(GuardsTest, NoOldValueMakesKubernetesDeleteALivingObject) {
   EXPECT_TRUE(edits_.transactions.empty());
 }
 
-TEST_F(GuardsTest, ARescueEndsTheDeletionFirstAndWritesWhatVanishesMeanwhile) {
+TEST_F(GuardsTest, CancelsADeletionFirstAndRestoresWhatIsDeletedMeanwhile) {
   SetSnapshot({{claim_, Claim("c")}, {secret_, Make("s")}, {set_, Make("d")}, {space_, Make("n")}});
-  edits_.Put(space_, Dying("n"));
-  edits_.Put(claim_, Dying("c"));
+  edits_.Put(space_, Terminating("n"));
+  edits_.Put(claim_, Terminating("c"));
   edits_.Put(secret_, Make("s"));
   EXPECT_EQ(Restore({set_}).code(), Code::kAborted);
   EXPECT_TRUE(testing::HasParts(ReasonFor(set_), {"keys restore --incident"}));
@@ -206,7 +206,7 @@ TEST_F(GuardsTest, AnIncidentWritesOnlyItsKeysAndJudgesWhatGitOpsHasCreated) {
   EXPECT_TRUE(edits_.transactions.empty());
 }
 
-TEST_F(GuardsTest, AnOldValueNeitherScalesClaimsAwayNorForgetsWork) {
+TEST_F(GuardsTest, AnOldValueNeitherDeletesClaimsNorRerunsWork) {
   const std::string schedule = "/a/cronjobs/pay/bill";
   const auto scaled = [](const char* replicas) {
     return Make("d", R"("spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Delete"},)" +
@@ -251,7 +251,7 @@ TEST_F(GuardsTest, LosingARaceFailsOnlyIfTheNewObjectDiffers) {
   }
 }
 
-TEST_F(GuardsTest, FinishedWorkAndEndedLeasesStayAway) {
+TEST_F(GuardsTest, SkipsFinishedWorkAndExpiredLeases) {
   const std::string done = "/a/jobs/pay/done";
   SetSnapshot({{done, Make("a")}, {"/a/jobs/pay/open", Make("b")}, {"/service/leader", "x", 7}});
   finished_ = {done};
@@ -262,7 +262,7 @@ TEST_F(GuardsTest, FinishedWorkAndEndedLeasesStayAway) {
   EXPECT_TRUE(testing::HasParts(report_.remarks.back(), {"1 Job"}));
 }
 
-TEST_F(GuardsTest, ALockStaysAwayAlthoughItsLeaseLives) {
+TEST_F(GuardsTest, SkipsALockEvenIfItsLeaseIsAlive) {
   SetSnapshot({{"/hosts/3f2a9c1b7d4e", "x", 0x2a}, {"/lock/2a", "", 0x2a}});
   edits_.leases = {0x2a};
   ASSERT_TRUE(Restore().ok());
@@ -270,7 +270,7 @@ TEST_F(GuardsTest, ALockStaysAwayAlthoughItsLeaseLives) {
   EXPECT_EQ(ListLosses(), (Losses{{"/lock/2a", false}}));
 }
 
-TEST_F(GuardsTest, ValuesThatNoGuardCanJudgeNeedAFlag) {
+TEST_F(GuardsTest, ValuesThatCannotBeCheckedNeedAFlag) {
   SetSnapshot({{"/odd", std::string("k8s\0x", 5)},
                {"/a/example.com/ws/pay/w", "\xD9\xD9\xF7"},
                {"/clusters/prod.example.com/pods/pay/p", std::string("k8s\0x", 5)}});

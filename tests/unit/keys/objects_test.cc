@@ -1,4 +1,4 @@
-// What a restore of keys does for objects of Kubernetes: the order, refusals and losses.
+// Tests key restores of Kubernetes objects: write order, refusals and unrestored objects.
 #include <algorithm>
 
 #include "exporter/keys/readability.h"
@@ -152,7 +152,7 @@ TEST_F(ObjectsTest, RelatedObjectsComeBackExceptVolumesThatWereDeletedWithTheirS
   ExpectWrittenRanks({{kWidgets}, {kWidget}, {kClaim, other}, {kVolume}});
 }
 
-TEST_F(ObjectsTest, AnOldDefinitionIsRefusedIfTheLivingOneCannotBeRead) {
+TEST_F(ObjectsTest, AnOldCrdIsRefusedIfTheLiveOneCannotBeRead) {
   const std::string key = "/registry/apiextensions.k8s.io/customresourcedefinitions/as.example.com";
   SetSnapshot({{key, ObjectWith("definition")}});
   const std::vector<Difference> differences = CompareWith({.keys = {key}}).differences;

@@ -22,7 +22,7 @@ class RestorerTest : public KeysTest {
                                .cluster_id = source_id_,
                                .verify = [this] { return digest_; }};
     WARDEN_ASSIGN_OR_RETURN(KeyRestorer restorer, KeyRestorer::Prepare(source, options_, context_));
-    remarks_ = restorer.report().remarks;
+    notes_ = restorer.report().remarks;
     return restorer.Execute();
   }
   void ExpectRefusal(Code code, std::initializer_list<std::string_view> parts) {
@@ -44,7 +44,7 @@ class RestorerTest : public KeysTest {
   std::uint64_t source_id_ = testing::FakeEdits::kClusterId;
   std::int64_t revision_ = 5;
   Status digest_;
-  Names remarks_;
+  Names notes_;
 };
 
 TEST_F(RestorerTest, WritesAllKeysButLocksAndUndoesThat) {
@@ -120,12 +120,12 @@ TEST_F(RestorerTest, WritesIntoAnotherClusterOnlyIfAllowed) {
   EXPECT_EQ(edits_.ValueOf("/a"), "old");
 }
 
-TEST_F(RestorerTest, ALackOfSpaceIsAFailureOrARemarkOfAPreview) {
+TEST_F(RestorerTest, LackOfSpaceFailsARestoreButIsOnlyANoteInAPreview) {
   options_.configured_quota = 1'000;
   EXPECT_EQ(PrepareAndExecute().code(), Code::kResourceExhausted);
   options_.is_preview = true;
   EXPECT_TRUE(PrepareAndExecute().ok());
-  EXPECT_TRUE(testing::HasParts(remarks_.at(0), {"etcd-warden defragment"}));
+  EXPECT_TRUE(testing::HasParts(notes_.at(0), {"etcd-warden defragment"}));
   EXPECT_TRUE(edits_.entries.empty());
   EXPECT_FALSE(std::filesystem::exists(options_.receipt));
 }
