@@ -15,12 +15,12 @@ constexpr Seconds kPauseInOneResource{15};  // of one namespace, or below one pr
 constexpr Seconds kPauseInOneScope{5};      // one namespace, or one resource in all namespaces
 constexpr Seconds kPauseWithoutNamespace{2};
 constexpr Seconds kPauseOfOneList{1};
-// Steady churn is cut into incidents of this length.
+// Steady churn is split into incidents of this length.
 constexpr Seconds kChurnSpan{60};
-// A controller can finish its pass over a namespace after a restore has ended the deletion.
-constexpr Seconds kPassAfterRescue{10};
+// A controller can finish its pass over a namespace after a restore has cancelled the deletion.
+constexpr Seconds kPassAfterCancellation{10};
 constexpr Seconds kSettledAge{3'600};
-constexpr std::size_t kCyclesOfHabit = 5;
+constexpr std::size_t kSteadyChurnCycles = 5;
 
 constexpr std::size_t kExamplesMax = 20;
 constexpr std::size_t kNamesMax = 200;
@@ -41,7 +41,7 @@ bool IsYoung(WallTime now, const KeyFacts& facts) {
   return AgeAt(now, facts).value_or(kShortLife) < kShortLife;
 }
 
-// The deletion of a claim or a volume waits for its pods, and a restore can still end it.
+// Deleting a PVC or a volume waits for its pods, so a restore can still cancel it.
 bool IsStorage(const kubernetes::ObjectKey& key) {
   return key.is_claim() || key.IsIn(kubernetes::kVolumes);
 }
@@ -120,8 +120,8 @@ void IncidentTracker::NoteWrite(const mvcc::Record& change, const KeyFacts& fact
   }
   if (!is_new || facts.has_lease) return;
   const std::string prefix = PrefixOf(change.key);
-  if (const auto habit = habits_.find(prefix); habit != habits_.end()) {
-    habit->second.has_created = true;
+  if (const auto churn = churn_by_prefix_.find(prefix); churn != churn_by_prefix_.end()) {
+    churn->second.has_created = true;
   }
   for (const auto& [number, requests] : requests_) {
     const bool is_recent = now_ - requests.last <= kPauseInOneResource;
@@ -145,8 +145,8 @@ void IncidentTracker::NoteContainer(const mvcc::Record& change, const KeyFacts& 
   } else if (facts.is_encrypted && !is_known) {
     containers_[std::string(change.key)] = {
         .revision = revision_, .active = now_, .is_suspected = true};
-  } else if (!facts.is_encrypted && is_known && !found->second.is_rescued) {
-    found->second.is_rescued = true;
+  } else if (!facts.is_encrypted && is_known && !found->second.is_cancelled) {
+    found->second.is_cancelled = true;
     found->second.active = now_;
   }
 }
@@ -178,14 +178,14 @@ void IncidentTracker::FinishRevision() {
       AddName(PrefixOf(each->deletion.key), requests.prefixes);
       Join(number, *each);
     }
-    // The end of a lease deletes no other keys, so a request has deleted these keys.
+    // Lease expiry deletes only keys with that lease, so these keys were deleted by a request.
     for (const Pending& each : with_lease) Join(number, each);
   } else if (!uncaused.empty()) {
     const std::uint64_t number = FindRoutine(*uncaused.front());
     for (const Pending* each : uncaused) Join(number, *each);
   }
   pending_ = {};
-  Forget();
+  EvictOldState();
 }
 
 // Returns the number of the incident that has caused the deletion, or 0.
@@ -232,7 +232,7 @@ std::uint64_t IncidentTracker::FindContainer(const std::string& key, bool is_rou
   if (found == containers_.end()) return 0;
   Container& container = found->second;
   const Nanoseconds pause = now_ - container.active;
-  if (container.is_rescued && (is_routine || pause > kPassAfterRescue)) return 0;
+  if (container.is_cancelled && (is_routine || pause > kPassAfterCancellation)) return 0;
   if (container.is_suspected) {
     if (pause > (container.incident == 0 ? kChurnSpan : kIncidentMemory)) return 0;
     if (container.incident == 0) container.incident = Begin(container.revision, container.active);
@@ -244,15 +244,16 @@ std::uint64_t IncidentTracker::FindContainer(const std::string& key, bool is_rou
   return container.incident;
 }
 
-// The deletion of a young key is routine where keys come and go all the time. So is that of an
-// object without data that its owner no longer wants. An old object of another kind than pods and
-// the like must prove this: it is replaced (see List), or its resource has this habit.
+// Deleting a young key is routine under a prefix with constant churn. So is deleting an owned
+// object that holds no data. If such an object is old and of a kind that controllers do not usually
+// generate, it needs more evidence: it is replaced (see List), its owner's deletion was routine, or
+// its resource has constant churn.
 bool IncidentTracker::IsRoutine(Pending& each) {
   const std::string prefix = PrefixOf(each.deletion.key);
-  if (IsYoung(now_, each.facts) && IsHabit(prefix)) return true;
+  if (IsYoung(now_, each.facts) && HasSteadyChurn(prefix)) return true;
   const auto key = inventory_.Parse(each.deletion.key);
   if (!key || key->holds_data()) return false;
-  // Kubernetes removes these objects itself, although they name no owner.
+  // Kubernetes removes these objects itself, although they have no owner reference.
   if (each.facts.is_finished || key->Is("volumeattachments") ||
       key->Is("certificatesigningrequests")) {
     return true;
@@ -262,22 +263,23 @@ bool IncidentTracker::IsRoutine(Pending& each) {
   if (!each.facts.has_owner()) return false;
   each.is_replaceable = true;
   return AgeAt(now_, each.facts).value_or(kSettledAge) < kSettledAge ||
-         routine_uids_.contains(each.facts.owner_uid) || IsHabit(prefix);
+         routine_uids_.contains(each.facts.owner_uid) || HasSteadyChurn(prefix);
 }
 
-// Also notes that a key with this prefix is deleted now.
-bool IncidentTracker::IsHabit(const std::string& prefix) {
-  if (habits_.size() >= kScopesMax && !habits_.contains(prefix)) return false;
-  Habit& habit = habits_[prefix];
-  std::deque<WallTime>& cycles = habit.cycles;
+// Returns whether keys with this prefix are regularly created and deleted. Also records the current
+// deletion.
+bool IncidentTracker::HasSteadyChurn(const std::string& prefix) {
+  if (churn_by_prefix_.size() >= kScopesMax && !churn_by_prefix_.contains(prefix)) return false;
+  Churn& churn = churn_by_prefix_[prefix];
+  std::deque<WallTime>& cycles = churn.cycles;
   while (!cycles.empty() && now_ - cycles.front() > kIncidentMemory) cycles.pop_front();
-  const bool is_habit = cycles.size() >= kCyclesOfHabit;
-  if (cycles.empty() || (habit.has_created && now_ - cycles.back() >= kPauseOfOneList)) {
-    habit.has_created = false;
+  const bool is_steady = cycles.size() >= kSteadyChurnCycles;
+  if (cycles.empty() || (churn.has_created && now_ - cycles.back() >= kPauseOfOneList)) {
+    churn.has_created = false;
     cycles.push_back(now_);
-    if (cycles.size() > kCyclesOfHabit) cycles.pop_front();
+    if (cycles.size() > kSteadyChurnCycles) cycles.pop_front();
   }
-  return is_habit;
+  return is_steady;
 }
 
 // The less a deletion has in common with the requests of an incident, the sooner it must follow.
@@ -323,8 +325,8 @@ std::uint64_t IncidentTracker::FindRoutine(const Pending& each) {
 }
 
 std::uint64_t IncidentTracker::Begin(std::int64_t revision, WallTime time) {
-  incidents_[++numbered_] = {.id = "", .first_revision = revision, .began = time};
-  return numbered_;
+  incidents_[++last_number_] = {.id = "", .first_revision = revision, .began = time};
+  return last_number_;
 }
 
 void IncidentTracker::Join(std::uint64_t number, const Pending& each) {
@@ -362,12 +364,12 @@ void IncidentTracker::Join(std::uint64_t number, const Pending& each) {
     if (!each.is_gone) containers_[name] = {.incident = number, .active = now_};
   }
   if (!incident.is_routine && lost_keys_.size() < kLostKeysMax) {
-    const Lost lost{
+    const DeletedKey lost{
         .incident = number, .uid = each.facts.uid, .sealed = each.facts.sealed, .time = now_};
     // A replacement is often deleted so that the original can be restored, so the original is
     // kept under its key and UID together.
     const std::uint64_t hash = mvcc::HashOf(name);
-    const Lost original = std::exchange(lost_keys_[hash], lost);
+    const DeletedKey original = std::exchange(lost_keys_[hash], lost);
     if (original.uid != 0 && original.uid != lost.uid) lost_keys_[hash + original.uid] = original;
     if (lost.uid != 0) lost_uids_[lost.uid] = lost;
   }
@@ -377,11 +379,11 @@ void IncidentTracker::Join(std::uint64_t number, const Pending& each) {
   if (visitor_) visitor_(each.deletion, incident);
 }
 
-void IncidentTracker::Forget() {
+void IncidentTracker::EvictOldState() {
   std::erase_if(requests_,
                 [&](const auto& each) { return now_ - each.second.last > kPauseInOneResource; });
-  if (now_ - forgotten_ > kChurnSpan) {
-    forgotten_ = now_;
+  if (now_ - last_eviction_ > kChurnSpan) {
+    last_eviction_ = now_;
     const auto is_old = [&](WallTime time) { return now_ - time > kIncidentMemory; };
     std::erase_if(lost_uids_, [&](const auto& each) { return is_old(each.second.time); });
     std::erase_if(routine_uids_, [&](const auto& each) { return is_old(each.second); });
@@ -391,13 +393,15 @@ void IncidentTracker::Forget() {
     });
     std::erase_if(restored_keys_,
                   [&](const auto& each) { return !incidents_.contains(each.second); });
-    std::erase_if(habits_, [&](const auto& each) { return is_old(each.second.cycles.back()); });
+    std::erase_if(churn_by_prefix_,
+                  [&](const auto& each) { return is_old(each.second.cycles.back()); });
     std::erase_if(containers_, [&](const auto& each) {
-      return (each.second.is_suspected || each.second.is_rescued) && is_old(each.second.active);
+      return (each.second.is_suspected || each.second.is_cancelled) && is_old(each.second.active);
     });
   }
   if (incidents_.size() <= 2 * kept_max_) return;
-  // Routine incidents give way first, then light ones, and last those that can still grow.
+  // Evict routine incidents first, then those with a low weight, and last those that can still
+  // grow.
   std::set<std::uint64_t> growing;
   for (const auto& each : containers_) growing.insert(each.second.incident);
   std::vector<std::tuple<bool, bool, double, std::uint64_t>> ranked;
@@ -431,7 +435,7 @@ bool IncidentTracker::CanGrow(std::int64_t first, std::int64_t last) {
 
 bool IncidentTracker::IsUnfinished(std::uint64_t number) const {
   return std::ranges::any_of(containers_, [&](const auto& each) {
-    return each.second.incident == number && !each.second.is_suspected && !each.second.is_rescued;
+    return each.second.incident == number && !each.second.is_suspected && !each.second.is_cancelled;
   });
 }
 

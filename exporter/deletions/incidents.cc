@@ -12,9 +12,9 @@
 namespace warden::deletions {
 namespace {
 
-constexpr std::size_t kSumDigits = 4;
-// A guess at what a namespace or a definition that is being deleted will still take along.
-constexpr double kComingKeys = 100;
+constexpr std::size_t kChecksumDigits = 4;
+// An estimate of the keys that a terminating Namespace or CRD has yet to delete.
+constexpr double kExpectedFurtherKeys = 100;
 
 std::string ListFirst(const std::vector<std::string>& names) {
   if (names.size() <= 2) return Join(names, " and ");
@@ -35,12 +35,12 @@ std::string NameAll(const std::string& kind, const std::set<std::string>& names)
 
 std::string MakeIncidentId(std::int64_t revision, std::string_view key) {
   const std::string sum = FormatId(Crc32c().Add(key).value() | 0x1'0000U);
-  return std::to_string(revision) + "-" + sum.substr(sum.size() - kSumDigits);
+  return std::to_string(revision) + "-" + sum.substr(sum.size() - kChecksumDigits);
 }
 
 std::optional<std::int64_t> RevisionOfIncident(std::string_view id) {
   const std::vector<std::string_view> parts = Split(id, '-');
-  if (parts.size() != 2 || parts[1].size() != kSumDigits) return std::nullopt;
+  if (parts.size() != 2 || parts[1].size() != kChecksumDigits) return std::nullopt;
   return ParseNumber<std::int64_t>(parts[0]);
 }
 
@@ -110,10 +110,11 @@ std::string DeletionIncident::DescribeState() const {
 
 void SortByWeight(std::vector<DeletionIncident>& incidents) {
   std::ranges::sort(incidents, std::greater(), [](const DeletionIncident& each) {
-    // The guards of a restore leave some keys out, so a restored incident can lack a few.
+    // A restore's safety checks skip some keys, so a restored incident can lack a few.
     const bool is_restored = 2 * each.restored > each.keys;
-    const double coming = each.is_unfinished ? kComingKeys * each.MeanAgeWeight() : 0;
-    return std::tuple(!each.is_routine, !is_restored, each.Weight() + coming, each.first_revision);
+    const double expected = each.is_unfinished ? kExpectedFurtherKeys * each.MeanAgeWeight() : 0;
+    return std::tuple(!each.is_routine, !is_restored, each.Weight() + expected,
+                      each.first_revision);
   });
 }
 

@@ -1,4 +1,4 @@
-// An incident is a group of deletions that have one cause. Pure.
+// Defines an incident: a group of deletions that have one cause. Does no I/O.
 #pragma once
 
 #include <cstdint>
@@ -14,23 +14,23 @@
 
 namespace warden::deletions {
 
-// The id of an incident names its first deletion: the revision, and a checksum of the key. So all
-// readers of an archive find the same id, and another history does not have it.
+// An incident's ID consists of the revision of its first deletion and a checksum of that key. So
+// all readers of an archive compute the same ID, and it does not match in a diverged history.
 std::string MakeIncidentId(std::int64_t revision, std::string_view key);
-// nullopt: the text is not an id.
+// Returns nullopt if the text is not an incident ID.
 std::optional<std::int64_t> RevisionOfIncident(std::string_view id);
 
 // The deleted keys of one resource, or below one prefix.
 struct DeletedResource {
   std::string name;
-  bool is_derived = false;  // controllers make such objects
+  bool is_derived = false;  // controllers generate these objects
   bool has_namespaces = false;
   std::uint64_t keys = 0;
-  std::uint64_t new_keys = 0;                // of the keys: they were created minutes earlier
+  std::uint64_t new_keys = 0;                // the subset created only minutes earlier
   double age_weight = 0;                     // the sum of WeighAge
-  std::optional<std::uint64_t> before = {};  // the objects that the resource had
+  std::optional<std::uint64_t> before = {};  // the resource's earlier object count
 
-  // The deleted part of the resource, from 0 to 1.
+  // The fraction of the resource that was deleted, from 0 to 1.
   std::optional<double> share() const;
 };
 
@@ -46,14 +46,15 @@ struct DeletionIncident {
   WallTime began{};
   WallTime ended{};
   bool is_routine = true;
-  bool is_unfinished = false;  // a namespace or a definition is still being deleted
+  bool is_unfinished = false;  // a Namespace or CRD is still being deleted
   std::uint64_t keys = 0;
-  std::uint64_t restored = 0;       // of the keys: they came back, and objects have their old uids
-  std::uint64_t deleted_again = 0;  // of the restored keys, for example by an undo
-  std::uint64_t created = 0;        // other keys of these resources, during the incident
-  std::uint64_t owned = 0;  // of the keys: they hold no data, and a living owner can replace them
-  std::uint64_t replaced = 0;             // of the keys: other objects have their names
-  std::uint64_t missing = 0;              // of the keys: neither restored nor replaced
+  // Deleted keys that are back, with their old UIDs if they are objects.
+  std::uint64_t restored = 0;
+  std::uint64_t deleted_again = 0;  // restored keys that were deleted again, as by an undo
+  std::uint64_t created = 0;  // other keys of these resources that were created during the incident
+  std::uint64_t owned = 0;    // deleted keys that hold no data, and that a live owner can replace
+  std::uint64_t replaced = 0;             // deleted keys whose names were taken by other objects
+  std::uint64_t missing = 0;              // deleted keys that are neither restored nor replaced
   std::set<std::string> namespaces = {};  // of the deleted objects
   std::set<std::string> deleted_namespaces = {};
   std::set<std::string> deleted_definitions = {};
@@ -74,7 +75,7 @@ struct DeletionIncident {
   Invocation RestoreCommand() const { return {"keys restore", {"--incident", id}}; }
 };
 
-// Puts the heaviest missing keys first, and routine incidents last.
+// Puts unrestored incidents first, by descending weight, and routine incidents last.
 void SortByWeight(std::vector<DeletionIncident>& incidents);
 
 }  // namespace warden::deletions

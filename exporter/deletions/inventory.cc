@@ -13,12 +13,12 @@ constexpr std::size_t kFactsMax = 400'000;
 constexpr std::size_t kRootsMax = 2'000;
 constexpr std::size_t kFoldersMax = 100'000;
 
-std::uint32_t NumberOfFolder(const kubernetes::ObjectKey& key) {
+std::uint32_t HashOfFolder(const kubernetes::ObjectKey& key) {
   return static_cast<std::uint32_t>(mvcc::HashOf(key.folder)) | 1U;
 }
 
-// Kubernetes deletes these objects after another object, although they name no owner.
-void FindUnnamedOwner(const kubernetes::ObjectKey& key, std::string_view value, KeyFacts& facts) {
+// Kubernetes deletes these objects along with another one, although they have no owner reference.
+void FindImplicitOwner(const kubernetes::ObjectKey& key, std::string_view value, KeyFacts& facts) {
   const auto name = [&](std::string_view folder, std::string_view space, std::string_view own) {
     const std::string path = std::string(space).append("/").append(own);
     if (!own.empty()) facts.owner_key = mvcc::HashOf(key.KeyOf(folder, path));
@@ -50,7 +50,7 @@ KeyFacts Inventory::Apply(const mvcc::Record& change, std::optional<WallTime> ti
   if (key && !roots_.contains(key->root) && roots_.size() < kRootsMax) roots_.emplace(key->root);
   if (kubernetes::HasUsualRoot(change.key)) {
     const auto parsed = key ? key : kubernetes::ParseKey(change.key);
-    if (parsed) NoteFolder(NumberOfFolder(*parsed), key.has_value());
+    if (parsed) NoteFolder(HashOfFolder(*parsed), key.has_value());
   }
   if (key && key->is_transient()) return {};
   KeyFacts facts = key ? ReadObject(change, *key) : KeyFacts();
@@ -74,11 +74,11 @@ KeyFacts Inventory::ReadObject(const mvcc::Record& change, const kubernetes::Obj
     const kubernetes::Object object = kubernetes::ParseObject(value).value_or(kubernetes::Object());
     facts = {.created = object.created,
              .uid = object.uid.empty() ? 0 : mvcc::HashOf(object.uid),
-             .folder = NumberOfFolder(key),
+             .folder = HashOfFolder(key),
              .is_encrypted = value.starts_with(kubernetes::kEncryptedMark)};
     if (facts.is_encrypted) facts.sealed = static_cast<std::uint32_t>(mvcc::HashOf(value));
     if (object.owners.empty()) {
-      FindUnnamedOwner(key, value, facts);
+      FindImplicitOwner(key, value, facts);
     } else {
       facts.owner_uid = mvcc::HashOf(object.owners.front().uid);
       facts.owner_key = mvcc::HashOf(object.owners.front().KeysFor(key).front());
@@ -89,7 +89,7 @@ KeyFacts Inventory::ReadObject(const mvcc::Record& change, const kubernetes::Obj
   return facts;
 }
 
-// One object decides, so that a stray value cannot turn a resource into plain keys.
+// One object is enough to mark the folder, so a stray value cannot turn a resource into plain keys.
 void Inventory::NoteFolder(std::uint32_t folder, bool is_object) {
   if (has_objects_.size() >= kFoldersMax && !has_objects_.contains(folder)) return;
   has_objects_[folder] |= is_object;
@@ -106,10 +106,10 @@ void Inventory::Store(std::uint64_t hash, const KeyFacts& facts) {
   stored = facts;
 }
 
-// Other keys than objects can be millions. Their age is needed only while they are young.
+// There can be millions of plain keys, and their age matters only while they are young.
 void Inventory::ForgetOldKeys(WallTime now) {
-  if (now - forgotten_ < kShortLife) return;
-  forgotten_ = now;
+  if (now - last_eviction_ < kShortLife) return;
+  last_eviction_ = now;
   std::erase_if(facts_, [&](const auto& each) {
     const KeyFacts& facts = each.second;
     return facts.folder == 0 && !facts.has_lease &&
@@ -136,13 +136,13 @@ std::optional<kubernetes::ObjectKey> Inventory::Parse(std::string_view key) cons
   const auto parsed = kubernetes::ParseKey(key);
   if (!parsed) return std::nullopt;
   // A deletion has no value, so the root decides until a value of the folder has been seen.
-  const auto seen = has_objects_.find(NumberOfFolder(*parsed));
+  const auto seen = has_objects_.find(HashOfFolder(*parsed));
   if (seen != has_objects_.end()) return seen->second ? parsed : std::nullopt;
   return kubernetes::HasUsualRoot(key) || roots_.contains(parsed->root) ? parsed : std::nullopt;
 }
 
 std::optional<std::uint64_t> Inventory::CountObjects(const kubernetes::ObjectKey& key) const {
-  const auto found = counts_.find(NumberOfFolder(key));
+  const auto found = counts_.find(HashOfFolder(key));
   return is_complete_ && found != counts_.end() ? std::optional(found->second) : std::nullopt;
 }
 

@@ -1,5 +1,5 @@
-// The facts about the living keys. The record of a deletion has only the key, so its age, its
-// owner and its lease must be remembered. The inventory keeps no key and no value.
+// Tracks metadata about the live keys. A tombstone contains only the key, so the key's age, owner
+// and lease must be remembered from earlier writes. Neither keys nor values are stored.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 namespace warden::deletions {
 
-// Uids and keys are given by their hashes. 0: there is none, or it is unknown.
+// UIDs and keys are stored as hashes. 0 means absent or unknown.
 struct KeyFacts {
   std::optional<WallTime> created = {};
   std::uint64_t uid = 0;
@@ -24,8 +24,9 @@ struct KeyFacts {
   std::uint64_t owner_uid = 0;
   std::uint64_t owner_key = 0;
   std::int64_t revision = 0;  // of the last write
-  std::uint32_t folder = 0;   // 0: the key is not an object of Kubernetes
-  std::uint32_t sealed = 0;   // the hash of an encrypted value, which replaces its uid
+  // A hash of the resource's prefix; 0 if this is not a Kubernetes object.
+  std::uint32_t folder = 0;
+  std::uint32_t sealed = 0;  // the hash of an encrypted value, used in place of its UID
   bool is_encrypted = false;
   bool has_lease = false;
   bool is_finished = false;
@@ -34,24 +35,26 @@ struct KeyFacts {
   bool has_owner() const { return owner_uid != 0 || owner_key != 0; }
 };
 
-// For one thread. Its memory is bounded.
+// Not thread-safe. Its memory use is bounded.
 class Inventory {
  public:
   // `encryption` outlives the inventory.
   explicit Inventory(const kubernetes::EncryptionKeys& encryption) : encryption_(&encryption) {}
 
-  // Takes a write or a deletion, and returns the new facts. A snapshot has no times.
+  // Applies a put or a deletion, and returns the key's new facts. `time` is nullopt for the records
+  // of a snapshot.
   KeyFacts Apply(const mvcc::Record& change, std::optional<WallTime> time);
   // Call it after Apply has seen all records of a snapshot.
   void MarkComplete() { is_complete_ = true; }
-  // Takes the keys of an inventory that ends with this revision, and keeps its own later facts.
+  // Replaces the contents with `other`, which is complete up to `revision`, but keeps the facts
+  // about keys that were written later.
   void Adopt(Inventory other, std::int64_t revision);
 
   KeyFacts Find(std::string_view key) const;
   // nullopt: no API server is known to write below the root of the key, or the values in its folder
   // are not objects.
   std::optional<kubernetes::ObjectKey> Parse(std::string_view key) const;
-  // The living objects of the resource; nullopt: not all are known.
+  // Counts the live objects of the key's resource. Returns nullopt if some may be unknown.
   std::optional<std::uint64_t> CountObjects(const kubernetes::ObjectKey& key) const;
 
  private:
@@ -65,11 +68,11 @@ class Inventory {
   std::unordered_map<std::uint32_t, std::uint64_t> counts_;  // by KeyFacts::folder
   std::set<std::string, std::less<>> roots_;
   std::unordered_map<std::uint32_t, bool> has_objects_;  // by KeyFacts::folder
-  WallTime forgotten_{};
+  WallTime last_eviction_{};
   bool is_complete_ = false;
 };
 
-// A key that lives for a shorter time can be part of a habit of the cluster.
+// A key with a shorter lifetime can be part of the cluster's normal churn.
 inline constexpr Seconds kShortLife{60};
 // Deleting keys this new is a cleanup, not an accident. `etcdctl check perf` writes for a minute.
 inline constexpr Seconds kNewKeyAge{300};
