@@ -96,7 +96,7 @@ Result<StateBefore> SearchLog(ChangeLog& log, const recovery_point::Request& req
   const Status named = found.status().code() == Code::kNotFound && search.incident.empty()
                            ? CheckNames(log, kubernetes::NameCheck(selector))
                            : Status();
-  for (const std::string& remark : log.remarks()) env.progress.Note(remark);
+  for (const std::string& note : log.remarks()) env.progress.Note(note);
   WARDEN_RETURN_IF_ERROR(log.damage());
   const std::int64_t since =
       found.ok() ? found->request.target.revision.value_or(0) : log.LastRevision();
@@ -115,7 +115,7 @@ Result<StateBefore> SearchLog(ChangeLog& log, const recovery_point::Request& req
                       " are not available here");
   }
   WARDEN_RETURN_IF_ERROR(named);
-  for (const std::string& remark : remarks) env.progress.Note(remark);
+  for (const std::string& note : remarks) env.progress.Note(note);
   if (found.ok()) found->request.known_base = log.VerifiedBaseOf(since);
   return found;
 }

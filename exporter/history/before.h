@@ -10,9 +10,10 @@
 namespace warden::history {
 
 struct EventSearch {
-  std::string incident = {};  // its id; empty: the last incident or change of the selected keys
+  std::string incident = {};  // an ID; empty for the last incident or change of the selection
   bool is_for_change = false;
-  // Set if the state will be written. An archive that ends before it can lack the last event.
+  // The cluster's current revision, set if the state will be written to it. An archive that ends
+  // earlier may be missing the last event.
   std::int64_t living_revision = 0;
 };
 
@@ -21,9 +22,9 @@ struct StateBefore {
   std::optional<DeletedKeys> deleted = {};  // nullopt: the event is a change
 };
 
-// Teaches the selector the short names, and notes which event it has found. Waits some seconds for
-// an archive that is behind. Fails as OpenChangeLog, FindIncident, ChooseIncident and
-// FindLastChange, and if the log is damaged.
+// Adds the CRDs' short names to the selector, and reports which event it found. Waits a few seconds
+// for a lagging archive. Returns the errors of OpenChangeLog, FindIncident, ChooseIncident and
+// FindLastChange, and fails if the log is damaged.
 Result<StateBefore> FindStateBefore(const recovery_point::Request& request,
                                     const EventSearch& search, kubernetes::Selector& selector,
                                     const kubernetes::EncryptionKeys& encryption, const Env& env);

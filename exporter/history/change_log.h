@@ -1,5 +1,5 @@
-// The changes of a cluster in their order: from the continuous archive, or from the history that a
-// snapshot has since its last compaction.
+// Reads a cluster's changes in revision order, from the continuous archive or from a snapshot's
+// history since its last compaction.
 #pragma once
 
 #include <cstdint>
@@ -32,20 +32,20 @@ struct Revisions {
 struct Change {
   mvcc::Record record;                // valid until the visitor returns
   std::optional<WallTime> time = {};  // snapshots have no times
-  bool is_late = false;               // the change was made before this time
-  std::uint64_t bytes = 0;            // of the record in the database
+  bool is_late = false;               // `time` is only an upper bound
+  std::uint64_t bytes = 0;            // the record's size in the database
 };
 
 using KeyTest = std::function<bool(std::string_view key)>;
 using ChangeVisitor = std::function<void(const Change&)>;
 using CountVisitor = std::function<void(std::string_view key, const archive::KeyChanges&)>;
 
-// For one thread.
+// Not thread-safe.
 class ChangeLog {
  public:
   virtual ~ChangeLog() = default;
 
-  // Otherwise the log is a snapshot, which does not follow the cluster.
+  // False for a snapshot, which does not grow with the cluster.
   virtual bool is_archive() const { return false; }
   // False if the cluster was restored after the wanted period.
   bool is_latest_timeline() const { return is_latest_timeline_; }
@@ -56,18 +56,19 @@ class ChangeLog {
   // All revisions that the log has, in ascending parts that can be read on their own.
   const std::vector<Revisions>& parts() const { return parts_; }
   std::int64_t LastRevision() const { return parts_.empty() ? 0 : parts_.back().last; }
-  // The parts of the wanted period, cut to it.
+  // The parts that overlap the wanted period, clipped to it.
   std::vector<Revisions> WantedParts() const;
 
   // Visits the changes of these keys in a part, or in a piece of a part. If the part is damaged,
   // sets damage() and succeeds, so that the other parts are still shown.
   virtual Status Visit(Revisions part, const KeyTest& keys, const ChangeVisitor& visitor) = 0;
-  // The same with sums, which an index can give. A key can come several times.
+  // Like Visit, but reports per-key counts, which an index can supply. A key can be reported more
+  // than once.
   virtual Status Count(Revisions part, const KeyTest& keys, const CountVisitor& visitor);
 
-  // The newest revision up to this one of which the log knows all keys; 0: there is none.
+  // Returns the newest revision up to this one at which the log knows all keys, or 0.
   virtual std::int64_t BaseBefore(std::int64_t revision) = 0;
-  // Visits the records that such a revision has of these keys, the older records first.
+  // Visits the records of these keys at a revision returned by BaseBefore, oldest first.
   virtual Status VisitBase(std::int64_t base, const KeyTest& keys,
                            const ChangeVisitor& visitor) = 0;
   // The backup that VisitBase has verified last, if it can be the Request::known_base of the state
@@ -76,7 +77,7 @@ class ChangeLog {
     return nullptr;
   }
 
-  // The limits of the log that the user must know.
+  // Limitations of the log, such as gaps, that must be shown to the user.
   const std::vector<std::string>& remarks() const { return remarks_; }
   const Status& damage() const { return damage_; }
 
@@ -89,16 +90,16 @@ class ChangeLog {
   bool lacks_changes_ = false;
 };
 
-// When the destinations are read too, unless the request names one.
+// When to also read the destinations, if the request does not specify one.
 enum class UseOffsite { kIfIncomplete, kIfNoLocalArchive };
 
-// "latest" is the archive, or the newest backup if there is no archive. The target of the request
-// is ignored. The request and the environment outlive the log. Fails as recovery_point::Open.
+// "latest" means the archive, or the newest backup if there is no archive. The request's target is
+// ignored. `request` and `env` must outlive the log. Returns the errors of recovery_point::Open.
 Result<std::unique_ptr<ChangeLog>> OpenChangeLog(const recovery_point::Request& request,
                                                  const Period& period, const Env& env,
                                                  UseOffsite use = UseOffsite::kIfIncomplete);
 
-// The two kinds of logs. The first returns null if there is no archive.
+// The two implementations. OpenArchiveLog returns null if there is no archive.
 Result<std::unique_ptr<ChangeLog>> OpenArchiveLog(const recovery_point::Request& request,
                                                   const Period& period, const Env& env);
 Result<std::unique_ptr<ChangeLog>> OpenSnapshotLog(recovery_point::Request request,

@@ -19,7 +19,7 @@ namespace {
 using deletions::Deletion;
 using deletions::DeletionIncident;
 
-constexpr std::chrono::hours kRivalsWithin{24};
+constexpr std::chrono::hours kAmbiguityWindow{24};
 
 std::string DescribeIncident(const DeletionIncident& incident, bool has_times) {
   return incident.id + " (" + incident.Describe() +
@@ -27,10 +27,11 @@ std::string DescribeIncident(const DeletionIncident& incident, bool has_times) {
 }
 
 // The deletions of each incident, by its id.
-class Members {
+class DeletionsByIncident {
  public:
-  // Routine deletions can be millions. Only the newest, and those at `pinned`, are kept.
-  explicit Members(std::int64_t pinned = 0) : pinned_(pinned) {}
+  // There can be millions of routine deletions, so only the newest and those at revision `pinned`
+  // are kept.
+  explicit DeletionsByIncident(std::int64_t pinned = 0) : pinned_(pinned) {}
 
   void Add(const Deletion& deletion, const DeletionIncident& incident) {
     constexpr std::size_t kRoutineKept = 4'000;
@@ -55,11 +56,11 @@ class Members {
 };
 
 struct DeletionTimes {
-  std::vector<std::pair<std::int64_t, WallTime>> some;  // about one of each minute
+  std::vector<std::pair<std::int64_t, WallTime>> samples;  // about one sample per minute
   std::int64_t last = 0;
 };
 
-// When were selected keys deleted? The index lets this search skip most segments.
+// Finds when selected keys were deleted. The index lets this search skip most segments.
 Result<DeletionTimes> FindDeletionTimes(ChangeLog& log, const kubernetes::Selector& selector,
                                         const kubernetes::EncryptionKeys& encryption) {
   DeletionTimes found;
@@ -72,8 +73,8 @@ Result<DeletionTimes> FindDeletionTimes(ChangeLog& log, const kubernetes::Select
     }
     found.last = record.revision.main;
     const WallTime time = change.time.value_or(WallTime());
-    if (found.some.empty() || time - found.some.back().second > std::chrono::minutes(1)) {
-      found.some.emplace_back(found.last, time);
+    if (found.samples.empty() || time - found.samples.back().second > std::chrono::minutes(1)) {
+      found.samples.emplace_back(found.last, time);
     }
   };
   const KeyTest matches = [&](std::string_view key) { return selector.Matches(key); };
@@ -118,7 +119,7 @@ Result<DeletedKeys> ReadLastValues(ChangeLog& log, const DeletionIncident& incid
 // The incidents with selected keys, and which of these keys have not been written again.
 struct Candidates {
   Incidents incidents;
-  Members members;
+  DeletionsByIncident by_incident;
   std::map<std::string, std::string, std::less<>> missing;  // the id of the incident of each key
 };
 
@@ -128,7 +129,7 @@ Result<Candidates> FindCandidates(ChangeLog& log, Revisions wanted,
   Candidates found;
   const auto add = [&](const Deletion& deletion, const DeletionIncident& incident) {
     if (!selector.Matches(deletion.key)) return;
-    found.members.Add(deletion, incident);
+    found.by_incident.Add(deletion, incident);
     if (!incident.is_routine) found.missing[deletion.key] = incident.id;
   };
   const auto note = [&](const Change& change) {
@@ -137,12 +138,13 @@ Result<Candidates> FindCandidates(ChangeLog& log, Revisions wanted,
   };
   WARDEN_ASSIGN_OR_RETURN(found.incidents, ReplayIncidents(log, wanted, encryption, {add, note}));
   std::erase_if(found.incidents.all,
-                [&](const DeletionIncident& each) { return found.members.Of(each).empty(); });
+                [&](const DeletionIncident& each) { return found.by_incident.Of(each).empty(); });
   return found;
 }
 
-// Returns the remarks about the other incidents that still lack selected keys.
-Result<std::vector<std::string>> CheckRivals(Candidates& found, const DeletionIncident& newest) {
+// Returns notes about other incidents whose selected keys are still missing. Fails if one of them
+// makes the choice ambiguous.
+Result<std::vector<std::string>> CheckAmbiguity(Candidates& found, const DeletionIncident& newest) {
   constexpr std::size_t kNamedMax = 5;
   std::map<std::string_view, std::size_t> missing;
   for (const auto& each : found.missing) ++missing[each.second];
@@ -151,9 +153,9 @@ Result<std::vector<std::string>> CheckRivals(Candidates& found, const DeletionIn
                        [&](const DeletionIncident& each) {
                          return each.id != newest.id && missing.contains(each.id);
                        });
-  const bool is_unclear = std::ranges::any_of(others, [&](const DeletionIncident& each) {
-    return newest.began - each.ended <= kRivalsWithin &&
-           2 * missing[each.id] > found.members.Of(newest).size();
+  const bool is_ambiguous = std::ranges::any_of(others, [&](const DeletionIncident& each) {
+    return newest.began - each.ended <= kAmbiguityWindow &&
+           2 * missing[each.id] > found.by_incident.Of(newest).size();
   });
   deletions::SortByWeight(others);
   std::vector<std::string> names;
@@ -163,7 +165,7 @@ Result<std::vector<std::string>> CheckRivals(Candidates& found, const DeletionIn
   }
   if (others.size() > kNamedMax)
     names.push_back(std::to_string(others.size() - kNamedMax) + " more");
-  if (is_unclear) {
+  if (is_ambiguous) {
     return Status(Code::kFailedPrecondition,
                   "several incidents deleted these keys; the newest is " +
                       DescribeIncident(newest, found.incidents.has_times) + ", preceded by " +
@@ -181,10 +183,10 @@ Result<Incidents> ListIncidents(ChangeLog& log, const kubernetes::Selector& sele
                                 const kubernetes::EncryptionKeys& encryption) {
   if (selector.empty()) return ReplayIncidents(log, log.wanted(), encryption);
   WARDEN_ASSIGN_OR_RETURN(const DeletionTimes times, FindDeletionTimes(log, selector, encryption));
-  if (times.some.empty()) return Incidents();
+  if (times.samples.empty()) return Incidents();
   WARDEN_ASSIGN_OR_RETURN(
       Candidates found,
-      FindCandidates(log, {times.some.front().first, times.last}, selector, encryption));
+      FindCandidates(log, {times.samples.front().first, times.last}, selector, encryption));
   return std::move(found.incidents);
 }
 
@@ -197,7 +199,7 @@ Result<DeletedKeys> FindIncident(ChangeLog& log, const std::string& id,
         "--incident: " + ToSingleLine(id, 64) + " is not an incident ID, such as 48211-9f3e",
         {"", {"keys history", {"--deleted"}}, " lists them"});
   }
-  Members members(*revision);
+  DeletionsByIncident by_incident(*revision);
   std::optional<std::string> named_key;
   const auto note = [&](const Change& change) {
     const mvcc::Record& record = change.record;
@@ -206,16 +208,18 @@ Result<DeletedKeys> FindIncident(ChangeLog& log, const std::string& id,
       named_key = record.key;
     }
   };
-  WARDEN_ASSIGN_OR_RETURN(const Incidents incidents,
-                          ReplayIncidents(log, {*revision, *revision}, encryption,
-                                          {std::bind_front(&Members::Add, &members), note}));
-  // With the keys of the API server, a deletion can be seen to begin before the named revision.
+  WARDEN_ASSIGN_OR_RETURN(
+      const Incidents incidents,
+      ReplayIncidents(log, {*revision, *revision}, encryption,
+                      {std::bind_front(&DeletionsByIncident::Add, &by_incident), note}));
+  // With the API server's encryption keys, a deletion may turn out to begin before the ID's
+  // revision.
   const auto is_named = [&](const Deletion& each) {
     return each.key == named_key && each.revision <= *revision;
   };
   for (auto each = incidents.all.rbegin(); each != incidents.all.rend(); ++each) {
-    if (std::ranges::none_of(members.Of(*each), is_named)) continue;
-    WARDEN_ASSIGN_OR_RETURN(DeletedKeys found, ReadLastValues(log, *each, members.Of(*each)));
+    if (std::ranges::none_of(by_incident.Of(*each), is_named)) continue;
+    WARDEN_ASSIGN_OR_RETURN(DeletedKeys found, ReadLastValues(log, *each, by_incident.Of(*each)));
     found.remarks.insert(found.remarks.begin(),
                          "incident " + DescribeIncident(*each, incidents.has_times));
     return found;
@@ -238,16 +242,16 @@ Result<DeletedKeys> ChooseIncident(ChangeLog& log, const kubernetes::Selector& s
     return std::ranges::all_of(found.incidents.all, &DeletionIncident::is_routine);
   };
   // The search begins with the last day, because a longer replay is slow.
-  const auto recent = std::ranges::find_if(times.some, [&](const auto& each) {
-    return times.some.back().second - each.second <= kRivalsWithin;
+  const auto recent = std::ranges::find_if(times.samples, [&](const auto& each) {
+    return times.samples.back().second - each.second <= kAmbiguityWindow;
   });
-  if (recent != times.some.end()) {
+  if (recent != times.samples.end()) {
     WARDEN_ASSIGN_OR_RETURN(found,
                             FindCandidates(log, {recent->first, times.last}, selector, encryption));
   }
-  if (recent != times.some.begin() && has_only_routine()) {
-    WARDEN_ASSIGN_OR_RETURN(
-        found, FindCandidates(log, {times.some.front().first, times.last}, selector, encryption));
+  if (recent != times.samples.begin() && has_only_routine()) {
+    WARDEN_ASSIGN_OR_RETURN(found, FindCandidates(log, {times.samples.front().first, times.last},
+                                                  selector, encryption));
   }
   const bool has_left_routine_out =
       !has_only_routine() &&
@@ -261,9 +265,10 @@ Result<DeletedKeys> ChooseIncident(ChangeLog& log, const kubernetes::Selector& s
   }
   const DeletionIncident newest = *std::ranges::max_element(
       found.incidents.all, {},
-      [&](const DeletionIncident& each) { return found.members.Of(each).front().revision; });
-  WARDEN_ASSIGN_OR_RETURN(std::vector<std::string> remarks, CheckRivals(found, newest));
-  WARDEN_ASSIGN_OR_RETURN(DeletedKeys keys, ReadLastValues(log, newest, found.members.Of(newest)));
+      [&](const DeletionIncident& each) { return found.by_incident.Of(each).front().revision; });
+  WARDEN_ASSIGN_OR_RETURN(std::vector<std::string> remarks, CheckAmbiguity(found, newest));
+  WARDEN_ASSIGN_OR_RETURN(DeletedKeys keys,
+                          ReadLastValues(log, newest, found.by_incident.Of(newest)));
   remarks.insert(remarks.begin(), "the last deletion is incident " +
                                       DescribeIncident(newest, found.incidents.has_times));
   if (has_left_routine_out) {

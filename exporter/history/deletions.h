@@ -28,9 +28,10 @@ struct DeletedKeys {
 Result<DeletedKeys> FindIncident(ChangeLog& log, const std::string& id,
                                  const kubernetes::EncryptionKeys& encryption);
 
-// Chooses the newest incident that has deleted a selected key, and returns only these keys. A
+// Chooses the newest incident that deleted a selected key, and returns only the selected keys. A
 // routine incident counts only if there is no other. kNotFound: there is none. kFailedPrecondition:
-// an incident of the day before lacks a similar number of selected keys, or more.
+// the choice is ambiguous, because a comparable number of selected keys is still missing from
+// another incident in the preceding 24 hours.
 Result<DeletedKeys> ChooseIncident(ChangeLog& log, const kubernetes::Selector& selector,
                                    const kubernetes::EncryptionKeys& encryption);
 

@@ -15,7 +15,7 @@
 namespace warden::history {
 namespace {
 
-// A write that waits for the write before it.
+// A write whose previous value has not been found yet.
 struct Write {
   std::size_t event = 0;
   std::string value;
@@ -33,7 +33,8 @@ class EventCollector {
   bool WaitsFor(std::string_view key) const { return waiting_.contains(key); }
   std::int64_t oldest() const { return events_.back().revision; }
 
-  // Takes the newest changes of a part, which comes before all parts so far. `read` visits them.
+  // Adds the newest changes of a part, which must precede all parts added so far. `read` visits
+  // them.
   Status AddPart(const std::function<Status(const ChangeVisitor&)>& read) {
     std::deque<std::pair<Event, Write>> newest;
     WARDEN_RETURN_IF_ERROR(read([&](const Change& change) {
@@ -54,10 +55,10 @@ class EventCollector {
     return {};
   }
 
-  // Only the direct predecessor of a waiting write counts, so a gap gives no wrong fields.
-  void Precede(const mvcc::Record& record) {
+  // Accepts only the direct predecessor of a waiting write, so a gap cannot produce a wrong diff.
+  void OfferPredecessor(const mvcc::Record& record) {
     if (record.is_tombstone) return;
-    Precede(record.key, {0, Open(record), record.create_revision, record.version});
+    OfferPredecessor(record.key, {0, Open(record), record.create_revision, record.version});
   }
 
   std::vector<Event> Finish() {
@@ -80,7 +81,7 @@ class EventCollector {
     added.is_object =
         kubernetes::ParseObjectKey(added.key, write.value) &&
         !kubernetes::ParseObject(write.value).value_or(kubernetes::Object()).uid.empty();
-    Precede(added.key, write);
+    OfferPredecessor(added.key, write);
     if (write.version > 1) {
       waiting_[added.key] = std::move(write);
       return;
@@ -90,7 +91,7 @@ class EventCollector {
     if (object.ok()) added.manager = kubernetes::FindManager({}, object->json);
   }
 
-  void Precede(std::string_view key, const Write& earlier) {
+  void OfferPredecessor(std::string_view key, const Write& earlier) {
     const auto found = waiting_.find(key);
     if (found == waiting_.end()) return;
     const Write& later = found->second;
@@ -121,7 +122,9 @@ class EventCollector {
 // Finds the values before the oldest events, between a base and these events, or in the base.
 Status FindPredecessors(ChangeLog& log, EventCollector& collector) {
   const KeyTest waits = [&](std::string_view key) { return collector.WaitsFor(key); };
-  const ChangeVisitor precede = [&](const Change& change) { collector.Precede(change.record); };
+  const ChangeVisitor precede = [&](const Change& change) {
+    collector.OfferPredecessor(change.record);
+  };
   const std::int64_t base = log.BaseBefore(collector.oldest() - 1);
   for (auto part = log.parts().rbegin(); part != log.parts().rend(); ++part) {
     const Revisions own{std::max(part->first, base + 1), std::min(part->last, collector.oldest())};
@@ -131,8 +134,8 @@ Status FindPredecessors(ChangeLog& log, EventCollector& collector) {
   return collector.is_waiting() ? log.VisitBase(base, waits, precede) : Status();
 }
 
-// Controllers write the status, some of the metadata, and the replicas for an autoscaler.
-bool MayBeOfUser(const Event& event) {
+// False for what controllers write: the status, some metadata, and an autoscaler's replica count.
+bool MayBeUserChange(const Event& event) {
   if (event.is_unchanged) return false;
   if (!event.is_object || !event.fields) return true;
   const auto is_in = [](std::string_view field, std::string_view part) {
@@ -186,10 +189,10 @@ Result<Event> FindLastChange(ChangeLog& log, const kubernetes::Selector& selecto
     return Status(Code::kInvalidArgument,
                   "--before-change takes one key or object; for several, use --at-time");
   }
-  const auto last = std::find_if(events.rbegin(), events.rend(), MayBeOfUser);
+  const auto last = std::find_if(events.rbegin(), events.rend(), MayBeUserChange);
   if (last != events.rend() && last->kind == Event::Kind::kChanged) {
     Event found = *last;
-    const auto previous = std::find_if(std::next(last), events.rend(), MayBeOfUser);
+    const auto previous = std::find_if(std::next(last), events.rend(), MayBeUserChange);
     found.is_reversal = previous != events.rend() && previous->earlier_hash == found.hash;
     const auto key = kubernetes::ParseKey(last->key);
     if (!last->is_encrypted || (key && (key->Is("secrets") || key->Is("configmaps")))) return found;

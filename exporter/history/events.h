@@ -1,4 +1,5 @@
-// When keys were created, changed and deleted, with the changed fields. It returns no value.
+// Lists when keys were created, changed and deleted, and which fields changed. Never returns
+// values.
 #pragma once
 
 #include <cstddef>
@@ -30,10 +31,10 @@ struct Event {
   std::uint64_t value_bytes = 0;
   // nullopt: the values are not objects, cannot be decrypted, or the earlier value is unknown.
   std::optional<std::vector<std::string>> fields = {};
-  std::string manager = {};  // empty: the object does not tell
+  std::string manager = {};  // the field manager; empty if unknown
   bool is_encrypted = false;
-  bool is_object = false;     // of Kubernetes
-  bool is_unchanged = false;  // the write has repeated the value
+  bool is_object = false;     // the value is a Kubernetes object
+  bool is_unchanged = false;  // the write stored the same value again
   std::uint64_t hash = 0;     // of the value
   std::optional<std::uint64_t> earlier_hash = {};
   bool is_reversal = false;  // set by FindLastChange: the change has undone the change before it
@@ -56,18 +57,18 @@ Result<Events> ListEvents(ChangeLog& log, const kubernetes::Selector& selector,
 Result<Event> FindLastChange(ChangeLog& log, const kubernetes::Selector& selector,
                              const kubernetes::EncryptionKeys& encryption);
 
-// Returns those of the pods and Jobs that have finished after this revision, before their deletion
+// Returns the pods and Jobs in `keys` that finished after this revision and before their deletion
 // began.
 Result<std::set<std::string>> FindFinished(ChangeLog& log, std::int64_t revision,
                                            const std::set<std::string>& keys,
                                            const kubernetes::EncryptionKeys& encryption);
 
-// Teaches the selector the short names in the definitions of the log and of its newest base.
+// Adds the short names of the CRDs in the log and its newest base to the selector.
 Status DefineTypes(ChangeLog& log, const kubernetes::EncryptionKeys& encryption,
                    kubernetes::Selector& selector);
 
-// Shows the keys of the log and of its newest base to the check, also those outside of the wanted
-// period. kNotFound: a name has still matched nothing.
+// Runs the check on all keys of the log and its newest base, including those outside the wanted
+// period. kNotFound: a name matches no key.
 Status CheckNames(ChangeLog& log, kubernetes::NameCheck check);
 
 }  // namespace warden::history

@@ -10,12 +10,12 @@ namespace warden::history {
 
 Status CountLiveChanges(const etcd::ClusterOptions& cluster, Milliseconds duration, const Env& env,
                         UsageTable& table) {
-  constexpr Seconds kAnswerTime{5};
+  constexpr Seconds kResponseTimeout{5};
   constexpr Milliseconds kPoll{20};
   const auto connection = etcd::MakeCluster(cluster, env.clock);
   WARDEN_ASSIGN_OR_RETURN(const std::vector<snapshot::Source> members,
-                          snapshot::FindSources({env, *connection}, env.After(kAnswerTime)));
-  // A member that does not work accepts a watch, and sends nothing.
+                          snapshot::FindSources({env, *connection}, env.After(kResponseTimeout)));
+  // An unhealthy member accepts a watch, but sends no events.
   const auto member = std::ranges::find_if(
       members, [](const snapshot::Source& each) { return each.works && !each.status.is_learner; });
   if (member == members.end()) {
@@ -25,7 +25,7 @@ Status CountLiveChanges(const etcd::ClusterOptions& cluster, Milliseconds durati
   const auto watcher = etcd::MakeWatcher(cluster, env.clock);
   const auto stream = watcher->Watch(member->endpoint, {});
   bool has_begun = false;
-  SteadyTime end = env.clock.Steady() + kAnswerTime;
+  SteadyTime end = env.clock.Steady() + kResponseTimeout;
   const auto count = [&](const etcd::WatchMessage& message) {
     if (!std::exchange(has_begun, true)) end = env.clock.Steady() + duration;
     for (const etcd::KeyEvent& event : message.events) {

@@ -7,8 +7,8 @@ namespace warden::history {
 namespace {
 
 constexpr std::size_t kListedIncidentsMax = 2'000;
-// Without times, the distance of two revisions replaces the time between them.
-constexpr Milliseconds kTimeOfRevision{100};
+// A snapshot has no timestamps, so each revision is assumed to take this long.
+constexpr Milliseconds kAssumedTimePerRevision{100};
 
 bool IsAnyKey(std::string_view /*key*/) {
   return true;
@@ -21,7 +21,7 @@ Result<std::optional<WallTime>> FindTimeOf(ChangeLog& log, std::int64_t revision
   return time;
 }
 
-// Returns a revision that is so much earlier that the tracker has forgotten all before it.
+// Returns a revision early enough that nothing before it can affect the incidents at `revision`.
 Result<std::int64_t> FindLookback(ChangeLog& log, std::int64_t revision) {
   const std::vector<Revisions>& parts = log.parts();
   auto part = std::ranges::lower_bound(parts, revision, {}, &Revisions::last);
@@ -72,7 +72,7 @@ Result<Incidents> ReplayIncidents(ChangeLog& log, Revisions wanted,
   const ChangeVisitor add = [&](const Change& change) {
     incidents.has_times = change.time.has_value();
     const std::int64_t distance = change.record.revision.main - log.parts().front().first;
-    const WallTime assumed(std::min<std::int64_t>(distance, 1L << 34) * kTimeOfRevision);
+    const WallTime assumed(std::min<std::int64_t>(distance, 1L << 34) * kAssumedTimePerRevision);
     tracker.Add(change.record, change.time.value_or(assumed));
     if (visitors.change) visitors.change(change);
   };

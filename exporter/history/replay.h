@@ -11,7 +11,7 @@ namespace warden::history {
 
 struct Incidents {
   std::vector<deletions::DeletionIncident> all;  // the oldest first
-  bool has_times = true;                         // otherwise their times have no meaning
+  bool has_times = true;                         // if false, the incidents' times are synthetic
 };
 
 struct ReplayVisitors {
@@ -20,8 +20,8 @@ struct ReplayVisitors {
 };
 
 // Returns the incidents that have a deletion in `wanted`. The replay begins at an earlier base, and
-// continues until these incidents have ended. The visitors see all of it. Fails as
-// ChangeLog::Visit.
+// continues until these incidents have ended. The visitors see the whole replay. Returns the errors
+// of ChangeLog::Visit.
 Result<Incidents> ReplayIncidents(ChangeLog& log, Revisions wanted,
                                   const kubernetes::EncryptionKeys& encryption,
                                   const ReplayVisitors& visitors = {});

@@ -1,4 +1,4 @@
-// The changes that a snapshot has since its last compaction.
+// A ChangeLog that reads a snapshot's history since its last compaction.
 #include <algorithm>
 #include <utility>
 

@@ -85,12 +85,12 @@ Status CountSpace(const mvcc::KeySpace& snapshot, std::int64_t revision,
         if (record.revision.main > revision) return false;
         if (record.only_raises_revision() || !table.selector().Matches(record.key)) return true;
         const std::uint64_t bytes = record.key.size() + record.value.size();
-        const std::uint64_t living = visible.Contains(entry.number) ? 1 : 0;
+        const std::uint64_t live = visible.Contains(entry.number) ? 1 : 0;
         const std::uint64_t deletions = record.is_tombstone ? 1 : 0;
         table.Add(record.key, {.puts = 1 - deletions,
                                .deletions = deletions,
-                               .living_keys = living,
-                               .living_bytes = living * bytes,
+                               .living_keys = live,
+                               .living_bytes = live * bytes,
                                .bytes = bytes});
         return true;
       },

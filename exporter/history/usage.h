@@ -1,4 +1,4 @@
-// Sums of the writes and of the space, by resource, namespace or key.
+// Aggregates writes and space usage by resource, namespace or key.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace warden::history {
 
-// Keys that are not of Kubernetes are grouped by their prefixes instead of resources.
+// With kResource, keys that do not belong to Kubernetes are grouped by prefix.
 enum class GroupBy { kResource, kNamespace, kKey };
 
 struct Usage {
@@ -21,10 +21,10 @@ struct Usage {
   std::uint64_t deletions = 0;
   std::uint64_t living_keys = 0;
   std::uint64_t living_bytes = 0;
-  std::uint64_t bytes = 0;  // that were written; or in the database, with the living bytes
+  std::uint64_t bytes = 0;  // bytes written, or bytes in the database including the live ones
 };
 
-// Sums in bounded memory.
+// Aggregates usage in bounded memory.
 class UsageTable {
  public:
   UsageTable(GroupBy by, const kubernetes::Selector& selector) : by_(by), selector_(selector) {}
@@ -36,7 +36,7 @@ class UsageTable {
   // The largest first: by bytes, or by the number of changes.
   std::vector<Usage> Top(std::size_t limit, bool by_changes) const;
   const Usage& total() const { return total_; }
-  // There were so many groups that small ones were dropped on the way, so rows can be too low.
+  // True if small groups were dropped to bound memory, so rows may undercount.
   bool is_approximate() const { return is_approximate_; }
 
  private:
@@ -56,7 +56,7 @@ Status CountChanges(ChangeLog& log, UsageTable& table);
 Status CountSpace(const mvcc::KeySpace& snapshot, std::int64_t revision,
                   const std::stop_token& stop, UsageTable& table);
 
-// Watches the cluster for so long, or until it is stopped, and adds its changes.
+// Watches the cluster for `duration`, or until it is stopped, and adds its changes.
 Status CountLiveChanges(const etcd::ClusterOptions& cluster, Milliseconds duration, const Env& env,
                         UsageTable& table);
 

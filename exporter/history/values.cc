@@ -30,7 +30,7 @@ void PrepareObject(const Value& value, const ShowOptions& options, Shown& shown)
   if (options.cleans) kubernetes::Clean(object);
 }
 
-// Does not hide a Secret that is an object.
+// Decodes the value. The caller must still redact it if it is a Secret object.
 Result<Shown> Reveal(const std::string& key, const Value& value, const ShowOptions& options) {
   WARDEN_ASSIGN_OR_RETURN(std::string bytes, options.encryption.Decrypt(key, value.bytes));
   Result<kubernetes::Decoded> decoded = kubernetes::Decode(bytes);

@@ -18,7 +18,8 @@
 
 namespace warden::history {
 
-// An opened state. Open has verified its digest; whoever makes one in another way must do so.
+// A snapshot opened at a revision. Open verifies its digest, and so must any other code that
+// constructs one.
 struct State {
   recovery_point::RecoveryPoint point;
   std::int64_t revision = 0;  // at which the snapshot is read
@@ -34,14 +35,14 @@ struct Value {
 };
 using Values = std::map<std::string, Value>;
 
-// Teaches the selector the short names in the definitions of the state.
+// Adds the short names of the state's CRDs to the selector.
 Status DefineTypes(const State& state, const kubernetes::EncryptionKeys& encryption,
                    const std::stop_token& stop, kubernetes::Selector& selector);
-// Shows the keys of the state to the check. kNotFound: a name has still matched nothing.
+// Runs the check on the state's keys. kNotFound: a name matches no key.
 Status CheckNames(const State& state, kubernetes::NameCheck check, const std::stop_token& stop);
 
-// Shows each key of the state with its value to `visit`, in the order of the last changes, until it
-// returns false. It holds no values, so the state can be larger than the memory.
+// Visits each key and value in order of modification revision, until `visit` returns false. It
+// buffers no values, so the state can be larger than memory.
 Status ForEachKey(const State& state, const std::function<bool(const mvcc::Record&)>& visit,
                   const std::stop_token& stop);
 
@@ -49,7 +50,8 @@ Status ForEachKey(const State& state, const std::function<bool(const mvcc::Recor
 Result<Values> ReadValues(const State& state, const kubernetes::Selector& selector,
                           const std::stop_token& stop);
 
-// The last values of the selected keys of an incident. `state` is that before the incident.
+// Returns the last values of an incident's selected keys. `state` must be the one before the
+// incident.
 Result<Values> ReadDeletedValues(const State& state, const DeletedKeys& deleted,
                                  const kubernetes::Selector& selector, const std::stop_token& stop);
 
@@ -61,8 +63,8 @@ struct ShowOptions {
 };
 
 struct Shown {
-  std::optional<ParsedJson> object = {};  // of Kubernetes
-  std::string bytes = {};                 // of any other value
+  std::optional<ParsedJson> object = {};  // set for a Kubernetes object
+  std::string bytes = {};                 // set for any other value
   std::vector<std::string> remarks = {};
 };
 // Fails if the value cannot be decrypted or decoded, or is a hidden Secret without fields.
@@ -72,7 +74,7 @@ Result<Shown> Show(const std::string& key, const Value& value, const ShowOptions
 Result<std::string> DiffValues(const std::string& key, const Value* before, const Value* after,
                                const ShowOptions& options);
 
-// Tells `visit` of each key that differs, and of the size of the difference. Fails as mvcc::Diff.
+// Visits each key that differs, with the size of the difference. Returns the errors of mvcc::Diff.
 Status ForEachChange(const State& before, const State& after, const mvcc::ChangeVisitor& visit,
                      std::size_t keys_at_once, const std::stop_token& stop);
 

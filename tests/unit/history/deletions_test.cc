@@ -1,4 +1,4 @@
-// Which incident a command finds, and which values its keys get.
+// Tests which incident a command finds, and which values its keys get.
 #include "exporter/history/deletions.h"
 
 #include <gtest/gtest.h>
@@ -98,7 +98,7 @@ TEST_F(DeletionsTest, APlainKeyThatWasDeletedTwiceGetsItsLastValue) {
   EXPECT_EQ(FindIncident(log_, id, keys_)->later_values.at("/app/a").View().value, "second");
 }
 
-TEST_F(DeletionsTest, AnObjectThatWasDeletedTwiceKeepsItsOriginalAndGetsARemark) {
+TEST_F(DeletionsTest, AnObjectThatWasDeletedTwiceKeepsItsOriginalAndGetsANote) {
   const std::string id = deletions::MakeIncidentId(log_.Delete(kSecret), kSecret);
   log_.Put(kSecret, ObjectOf("recreated"));
   log_.Delete(kSecret);

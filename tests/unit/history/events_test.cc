@@ -8,7 +8,7 @@
 namespace warden::history {
 namespace {
 
-TEST(FindLastChange, PassesOverTheStatusAndTakesOneKey) {
+TEST(FindLastChange, IgnoresStatusUpdatesAndRequiresOneKey) {
   const std::string key = "/registry/deployments/shop/web";
   const kubernetes::Selector web{.names = {key}};
   MemoryLog log;
@@ -26,7 +26,7 @@ TEST(FindLastChange, PassesOverTheStatusAndTakesOneKey) {
             Code::kInvalidArgument);
 }
 
-TEST(FindLastChange, TakesEveryFieldOfAPlainKeyAndPassesOverARepeatedValue) {
+TEST(FindLastChange, CountsEveryFieldOfAPlainKeyAndIgnoresARepeatedValue) {
   for (const std::string key : {"/users/ann", "/registry/users/ann"}) {
     MemoryLog log;
     log.Put(key, R"({"plan":"free","status":"ok"})");
