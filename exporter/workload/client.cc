@@ -50,9 +50,9 @@ Result<std::string> Client::Run(const Words& words, const Call& call) const {
       const Ended ended,
       RunProgram(command, {.at = SystemClock().Steady() + call.limit, .stop = {}}));
   if (ended.succeeded()) return output;
-  const std::string_view said = Trim(call.keeps_errors ? output : ended.errors);
-  if (said.empty()) return ended.ToStatus();
-  auto lines = Split(said, '\n');
+  const std::string_view error_output = Trim(call.keeps_errors ? output : ended.errors);
+  if (error_output.empty()) return ended.ToStatus();
+  auto lines = Split(error_output, '\n');
   // `kubectl exec` appends this line to the command's own error.
   if (lines.size() > 1 && lines.back().starts_with("command terminated with exit code"))
     lines.pop_back();

@@ -18,23 +18,23 @@ using Words = std::vector<std::string>;
 // Thread-safe.
 class Client {
  public:
-  // `prefix` is the program, and the flags that each call gets.
+  // `prefix` is the binary and the flags that every call gets.
   explicit Client(Words prefix) : prefix_(std::move(prefix)) {}
 
   Words Line(const Words& words) const;
-  // The same as a text for a shell.
+  // Returns the command line, quoted for a shell.
   std::string Text(const Words& words) const;
 
   struct Call {
     std::string input = {};
     Seconds limit{60};
-    bool keeps_errors = false;  // the output includes what the program wrote to stderr
+    bool keeps_errors = false;  // the output includes stderr
   };
-  // Returns the output. A failure has the last words of the program. No signal interrupts a call,
-  // because its effect would be unknown.
+  // Returns the output. An error contains the last line of the command's error output. Signals do
+  // not interrupt a call, because its effect would then be unknown.
   Result<std::string> Run(const Words& words, const Call& call) const;
   Result<std::string> Run(const Words& words) const { return Run(words, Call()); }
-  // An empty output is null.
+  // Parses the output as JSON. Returns null if it is empty.
   Result<ParsedJson> Get(const Words& words) const;
 
  private:
@@ -43,12 +43,13 @@ class Client {
 
 // The value at a path such as "spec/containers"; null if it is missing.
 const ParsedJson& At(const ParsedJson& json, std::string_view path);
-// Empty if the value is missing or is not a text.
+// Returns an empty string if the value is missing or is not a string.
 std::string TextAt(const ParsedJson& json, std::string_view path);
 // The element of the list that has this "name"; null if none has it.
 const ParsedJson& FindNamed(const ParsedJson& list, const std::string& name);
 
-// Asks until `missing` returns an empty text. kDeadlineExceeded ends with the last text.
+// Polls until `missing` returns an empty string. A kDeadlineExceeded error includes its last
+// result.
 Status Await(Seconds limit, const std::stop_token& stop,
              const std::function<Result<std::string>()>& missing);
 

@@ -54,7 +54,7 @@ std::optional<EtcdContainer> ReadEtcdContainer(Files& files, const ParsedJson& o
   machine::WorkloadEtcd& workload = found.workload;
   workload.source = "container/" + name;
   workload.command = FindStrings(object, "Args");
-  // Podman repeats a program that has no arguments.
+  // Podman repeats the binary in Args if it has no arguments.
   if (workload.command != Words{TextAt(object, "Path")})
     workload.command.insert(workload.command.begin(), TextAt(object, "Path"));
   machine::ProgramFlags variables;
@@ -70,15 +70,15 @@ std::optional<EtcdContainer> ReadEtcdContainer(Files& files, const ParsedJson& o
     volumes.push_back({TextAt(mount, "Source"), TextAt(mount, "Destination")});
     workload.volumes.emplace_back(TextAt(mount, "Destination"));
   }
-  const Files::Path program = workload.command.front();
+  const Files::Path binary = workload.command.front();
   const std::string image = Files::Path(TextAt(object, "Config/Image")).filename();
   const bool has_image = image.substr(0, image.find_first_of(":@")) == "etcd";
-  const bool is_helper = name.ends_with("-etcd-warden") || program.filename() == "etcd-warden";
+  const bool is_helper = name.ends_with("-etcd-warden") || binary.filename() == "etcd-warden";
   const bool is_of_kubelet = At(object, "Config/Labels").contains("io.kubernetes.pod.name");
   const bool is_tool =
-      program.filename() == "etcdctl" || program.filename() == "etcdutl" ||
+      binary.filename() == "etcdctl" || binary.filename() == "etcdutl" ||
       FindString(At(object, "Config/Labels"), "com.docker.compose.oneoff") == "True";
-  if ((program.filename() != "etcd" && !has_image) || is_helper || is_of_kubelet || is_tool)
+  if ((binary.filename() != "etcd" && !has_image) || is_helper || is_of_kubelet || is_tool)
     return std::nullopt;
   const auto to_host = [&](const Files::Path& path) { return machine::FindOnHost(volumes, path); };
   Result<machine::InstalledEtcd> etcd = machine::DescribeWorkloadEtcd(files, workload, to_host);
@@ -103,9 +103,9 @@ bool AreInOtherProjects(const ParsedJson& one, const ParsedJson& other) {
   return !ProjectOf(one).empty() && !ProjectOf(other).empty() && ProjectOf(one) != ProjectOf(other);
 }
 
-// Two projects of compose with the same services can share a network.
-bool IsTwin(const EtcdContainer& other, const EtcdContainer& member,
-            const std::vector<EtcdContainer>& all) {
+// Two Compose projects with the same services can share a network.
+bool IsSameServiceInOtherProject(const EtcdContainer& other, const EtcdContainer& member,
+                                 const std::vector<EtcdContainer>& all) {
   return AreInOtherProjects(member.object, other.object) &&
          std::ranges::any_of(all, [&](const EtcdContainer& each) {
            return ProjectOf(each.object) == ProjectOf(member.object) &&
@@ -113,7 +113,7 @@ bool IsTwin(const EtcdContainer& other, const EtcdContainer& member,
          });
 }
 
-bool NamesPeer(const EtcdContainer& one, const EtcdContainer& other) {
+bool ListsAsPeer(const EtcdContainer& one, const EtcdContainer& other) {
   const std::vector<std::string_view> entries = Split(one.etcd.initial_cluster, ',');
   return ShareANetwork(one.object, other.object) &&
          std::ranges::any_of(other.etcd.peer_urls, [&](const std::string& url) {
@@ -124,14 +124,14 @@ bool NamesPeer(const EtcdContainer& one, const EtcdContainer& other) {
 
 // The aliases of the member that also lead to a running etcd of another cluster in this network.
 Words FindSharedAliases(const EtcdContainer& member, const std::string& network,
-                        const std::vector<EtcdContainer>& strangers) {
+                        const std::vector<EtcdContainer>& non_members) {
   const auto aliases_of = [&](const EtcdContainer& each) {
     const ParsedJson& networks = At(each.object, "NetworkSettings/Networks");
     return networks.contains(network) ? FindStrings(networks[network], "Aliases") : Words();
   };
   Words shared = aliases_of(member);
   std::erase_if(shared, [&](const std::string& alias) {
-    return std::ranges::none_of(strangers, [&](const EtcdContainer& each) {
+    return std::ranges::none_of(non_members, [&](const EtcdContainer& each) {
       return At(each.object, "State/Running") == true &&
              std::ranges::count(aliases_of(each), alias) > 0;
     });
@@ -139,12 +139,12 @@ Words FindSharedAliases(const EtcdContainer& member, const std::string& network,
   return shared;
 }
 
-// A helper joins one network, and must reach all members from there, and no other etcd in their
-// place.
+// A helper joins a single network. It must reach all members there, under names that no other etcd
+// uses.
 void ChooseSharedNetwork(std::vector<EtcdContainer>& members,
-                         std::vector<EtcdContainer> strangers) {
+                         std::vector<EtcdContainer> non_members) {
   if (members.front().network == "host") return;
-  std::erase_if(strangers, [&](const EtcdContainer& each) {
+  std::erase_if(non_members, [&](const EtcdContainer& each) {
     return std::ranges::count(members, each.name, &EtcdContainer::name) > 0;
   });
   for (const auto& network : At(members.front().object, "NetworkSettings/Networks").items()) {
@@ -155,7 +155,7 @@ void ChooseSharedNetwork(std::vector<EtcdContainer>& members,
     bool is_clear = true;
     for (EtcdContainer& each : members) {
       each.network = network.key();
-      each.shared_aliases = FindSharedAliases(each, network.key(), strangers);
+      each.shared_aliases = FindSharedAliases(each, network.key(), non_members);
       is_clear = is_clear && each.shared_aliases.empty();
     }
     if (is_clear) return;
@@ -170,8 +170,8 @@ std::vector<EtcdContainer> TakeCluster(std::vector<EtcdContainer>& left,
   for (std::size_t i = 0; i < members.size(); ++i) {
     const EtcdContainer member = members[i];
     std::erase_if(left, [&](const EtcdContainer& other) {
-      if (!NamesPeer(member, other) && !NamesPeer(other, member)) return false;
-      if (IsTwin(other, member, all)) return false;
+      if (!ListsAsPeer(member, other) && !ListsAsPeer(other, member)) return false;
+      if (IsSameServiceInOtherProject(other, member, all)) return false;
       members.push_back(other);
       return true;
     });
@@ -243,7 +243,7 @@ std::vector<ContainerCluster> GroupContainers(Files& files, const std::string& e
 
 ContainerListing ListContainerClusters(Files& files) {
   ContainerListing listing;
-  // The ports and the files of an engine on another machine cannot be reached from here.
+  // The ports and files of an engine on another host are not reachable.
   const auto has_socket = Exists(files, "/run/docker.sock").IgnoreError("docker will report it");
   const bool has_docker = has_socket.value_or(true) && GetVariable("DOCKER_HOST").empty();
   for (const std::string engine : {"podman", "docker"}) {
@@ -258,7 +258,7 @@ ContainerListing ListContainerClusters(Files& files) {
       continue;
     }
     for (ContainerCluster& cluster : GroupContainers(files, engine, *containers)) {
-      // The program docker can be Podman.
+      // The docker binary can be a wrapper for Podman, which would list a cluster twice.
       const auto is_same = [&](const ContainerCluster& other) {
         return At(other.members.front().object, "Id") == At(cluster.members.front().object, "Id");
       };

@@ -1,4 +1,4 @@
-// Finds the etcds in the containers of Docker and Podman, and which of them form a cluster.
+// Finds the Docker and Podman containers that run etcd, and groups them into clusters.
 #pragma once
 
 #include <optional>
@@ -15,10 +15,10 @@ struct EtcdContainer {
   std::string name;
   ParsedJson object;  // as `inspect` prints it
   machine::WorkloadEtcd workload = {};
-  machine::InstalledEtcd etcd = {};  // with the paths of this machine; `unknown` can be set
+  machine::InstalledEtcd etcd = {};  // with host paths; `unknown` may be set
   std::string network = {};          // "host", or a network that the members share
   std::string published = {};        // "127.0.0.1:12379"; empty: the client port is not published
-  std::vector<std::string> shared_aliases = {};  // in this network, another etcd has them too
+  std::vector<std::string> shared_aliases = {};  // network aliases that another etcd also has
   bool lacks_volume = false;  // the data or the WAL is known to be lost with the container
 };
 
@@ -27,19 +27,19 @@ struct ContainerCluster {
   std::vector<EtcdContainer> members = {};
   std::vector<ParsedJson> daemons = {};  // the containers of etcd-warden in the same network
 
-  // The endpoints for a client on this machine; nullopt if it can reach no member.
+  // Returns the endpoints for a client on this host, or nullopt if no member is reachable from it.
   std::optional<machine::ClientAccess> FindAccess(Files& files) const;
 };
 
-// Groups the output of `inspect`. Members share a network, and their settings name each other.
+// Groups the output of `inspect`. Members share a network, and list each other as peers.
 std::vector<ContainerCluster> GroupContainers(Files& files, const std::string& engine,
                                               const ParsedJson& containers);
 
 struct ContainerListing {
   std::vector<ContainerCluster> clusters;
-  std::vector<std::string> failures;  // of the engines that could not be asked
+  std::vector<std::string> failures;  // errors of engines that could not be queried
 };
-// Asks the engines of this machine, also for stopped containers.
+// Queries this host's container engines. Includes stopped containers.
 ContainerListing ListContainerClusters(Files& files);
 
 }  // namespace warden::workload

@@ -20,15 +20,16 @@
 namespace warden::workload {
 namespace {
 
-constexpr const char* kMountedProgram = "/etcd-warden";
+constexpr const char* kMountedBinary = "/etcd-warden";
 constexpr const char* kMountedScratch = "/etcd-warden-scratch";
 constexpr const char* kMemberUserVariable = "WARDEN_MEMBER_USER";
 // A start script can fail once or twice while the other members are still starting.
 constexpr std::int64_t kRestartsOfCrashLoop = 5;
 
-// A program with shared libraries needs those of this machine. etcd itself has none.
-Words MountOwnProgram(Files& files, const Files::Path& program) {
-  Words flags = {"--volume", program.string() + ":" + kMountedProgram + ":ro"};
+// A dynamically linked binary also needs this host's libraries. etcd is static, so they do not
+// affect it.
+Words MountOwnBinary(Files& files, const Files::Path& binary) {
+  Words flags = {"--volume", binary.string() + ":" + kMountedBinary + ":ro"};
   const Result<std::string> maps = files.ReadAll("/proc/self/maps", std::size_t{1} << 22);
   if (maps.ok() && maps->find("/libc.so") == std::string::npos) return flags;
   for (const std::string directory : {"/lib", "/lib64", "/usr/lib"}) {
@@ -38,8 +39,8 @@ Words MountOwnProgram(Files& files, const Files::Path& program) {
   return flags;
 }
 
-// The default networks of the engines have no names for containers.
-bool HasNames(const EtcdContainer& member) {
+// The engines' default networks do not resolve container names.
+bool ResolvesContainerNames(const EtcdContainer& member) {
   return member.network != "bridge" && member.network != "podman" && member.network != "default" &&
          member.network != "slirp4netns" && member.network != "pasta";
 }
@@ -132,7 +133,7 @@ class Containers final : public Workload {
       if (member.lacks_volume) {
         names.push_back(member.workload.source);
       } else if (member.etcd.data_dir.empty()) {
-        // A mounted volume does not prove that etcd writes to it.
+        // A mounted volume does not guarantee that etcd writes to it.
         unknown.push_back({.severity = Severity::kWarning,
                            .subject = "storage",
                            .found = fmt::format("the data of {} may not be in a volume: {}",
@@ -179,25 +180,25 @@ class Containers final : public Workload {
     }
     const std::string name = member.name + "-etcd-warden";
     WARDEN_RETURN_IF_ERROR(AwaitEndOfHelper(name, stop));
-    WARDEN_ASSIGN_OR_RETURN(const Files::Path program, files_.ReadLink("/proc/self/exe"));
+    WARDEN_ASSIGN_OR_RETURN(const Files::Path binary, files_.ReadLink("/proc/self/exe"));
     WARDEN_ASSIGN_OR_RETURN(const Files::Path scratch, MakeScratch(place));
-    Words words = {"run",          "--rm",          "--interactive",  "--name",
-                   name,           "--log-driver",  "none",           "--no-healthcheck",
-                   "--entrypoint", kMountedProgram, "--volumes-from", member.name};
+    Words words = {"run",          "--rm",         "--interactive",  "--name",
+                   name,           "--log-driver", "none",           "--no-healthcheck",
+                   "--entrypoint", kMountedBinary, "--volumes-from", member.name};
     const auto add = [&words](const char* flag, const std::string& value) {
       if (!value.empty()) words.insert(words.end(), {flag, value});
     };
-    add("--network", HasNames(member) ? member.network : "host");
+    add("--network", ResolvesContainerNames(member) ? member.network : "host");
     add("--user", "0");
     add("--env", fmt::format("{}={}", kMemberUserVariable, TextAt(member.object, "Config/User")));
     add("--security-opt", "label=disable");
     add("--volume", scratch.string() + ":" + kMountedScratch);
     add("--env", std::string("TMPDIR=") + kMountedScratch);
-    std::ranges::move(MountOwnProgram(files_, program), std::back_inserter(words));
+    std::ranges::move(MountOwnBinary(files_, binary), std::back_inserter(words));
     words.push_back(TextAt(member.object, "Image"));
     Helper helper{.command = engine_.Line(words), .etcd = member.workload};
     if (member.network != "host")
-      helper.etcd.address = HasNames(member) ? ChooseName(member) : member.published;
+      helper.etcd.address = ResolvesContainerNames(member) ? ChooseName(member) : member.published;
     helper.etcd.stop_command = engine_.Text({"stop", member.name});
     helper.etcd.start_command = engine_.Text({"start", member.name});
     helper.etcd.log_command = engine_.Text({"logs", member.name});
@@ -213,7 +214,7 @@ class Containers final : public Workload {
 
   Result<std::string> Execute(machine::Control control, const std::string& place,
                               bool /*has_quorum*/, const std::stop_token& stop) override {
-    // The id keeps the command from reaching a successor of the container.
+    // Using the ID keeps the command from affecting a recreated container with the same name.
     const std::string id = TextAt(MemberAt(place).object, "Id");
     switch (control) {
       case machine::Control::kReadLog:
@@ -268,7 +269,7 @@ class Containers final : public Workload {
         cluster_.members, [&](const EtcdContainer& each) { return each.workload.source == place; });
   }
 
-  // A certificate has the name of the service, and not the name that compose gives the container.
+  // Prefers the service name, because certificates contain it rather than Compose's container name.
   std::string ChooseName(const EtcdContainer& member) const {
     const std::string service =
         FindString(At(member.object, "Config/Labels"), "com.docker.compose.service").value_or("");
@@ -291,7 +292,7 @@ class Containers final : public Workload {
               "another etcd in the network " + member.network + " also has the name " + own->host,
               "connect the members to a dedicated network"};
     }
-    if (HasNames(member)) return {};
+    if (ResolvesContainerNames(member)) return {};
     if (cluster_.members.size() > 1) {
       return {Code::kFailedPrecondition,
               "a multi-member cluster on the default bridge network is not supported",
@@ -302,7 +303,7 @@ class Containers final : public Workload {
             "connect it to a dedicated network, or publish its client port"};
   }
 
-  // Podman ignores a stop between a crash and the restart, so two looks must agree.
+  // Podman ignores a stop between a crash and the restart, so two consecutive polls must agree.
   Status Stop(const std::string& id, const std::stop_token& stop) const {
     ParsedJson before;
     return Await(Seconds(120), stop, [&]() -> Result<std::string> {
@@ -316,7 +317,8 @@ class Containers final : public Workload {
     });
   }
 
-  // The name is the lock. The agent of a command that was killed first finishes its step.
+  // The container name acts as a lock. The agent of a killed command finishes its step before it
+  // exits.
   Status AwaitEndOfHelper(const std::string& name, const std::stop_token& stop) const {
     Status ended = Await(remote::kSilenceMax + Seconds(10), stop, [&]() -> Result<std::string> {
       const Result<ParsedJson> found = engine_.Get({"container", "inspect", name});

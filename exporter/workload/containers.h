@@ -1,5 +1,5 @@
-// The members in containers of Docker or Podman on this machine. A helper is a container of the
-// member's own image, into which this program is mounted, so no other image is needed.
+// Controls members that run in Docker or Podman containers on this host. A helper container uses
+// the member's own image with this binary mounted into it, so no other image is needed.
 #pragma once
 
 #include <memory>

@@ -18,7 +18,7 @@ constexpr const char* kNameLabel = "app.kubernetes.io/name";
 constexpr const char* kHelperLabel = "etcd-warden-helper";
 constexpr int kBitnamiUser = 1001;
 
-bool IsLastingVolume(const ParsedJson& volume) {
+bool IsPersistentVolume(const ParsedJson& volume) {
   return volume.contains("persistentVolumeClaim") || volume.contains("hostPath");
 }
 
@@ -26,7 +26,7 @@ bool IsLastingVolume(const ParsedJson& volume) {
 bool IsSharedVolume(const ParsedJson& volume) {
   const ParsedJson& sources = At(volume, "projected/sources");
   const auto is_token = [](const ParsedJson& each) { return each.contains("serviceAccountToken"); };
-  return IsLastingVolume(volume) || volume.contains("secret") || volume.contains("configMap") ||
+  return IsPersistentVolume(volume) || volume.contains("secret") || volume.contains("configMap") ||
          volume.contains("csi") ||
          (sources.is_array() && std::none_of(sources.begin(), sources.end(), is_token));
 }
@@ -41,7 +41,7 @@ std::string ReadPodField(const ParsedJson& pod, std::string path) {
   return key.empty() ? TextAt(pod, path) : FindString(At(pod, path), key).value_or("");
 }
 
-// The fields of a pod must have the values of the member, and not those of the helper.
+// Downward API fields must have the member's values, not the helper's.
 ParsedJson CopyVariables(const ParsedJson& pod, const ParsedJson& container) {
   ParsedJson variables = ParsedJson::array();
   for (const ParsedJson& each : At(container, "env")) {
@@ -64,7 +64,7 @@ void CopyFields(const ParsedJson& from, std::initializer_list<const char*> keys,
   }
 }
 
-// Both containers need the same group, or the agent cannot open the program of the other.
+// Both containers need the same group, or the agent cannot open the other container's etcd binary.
 ParsedJson MakeContainer(const char* name, const ParsedJson& spec, const ParsedJson& container) {
   ParsedJson security = ParsedJson::object();
   if (!At(spec, "securityContext").contains("runAsGroup")) security["runAsGroup"] = 0;
@@ -80,7 +80,7 @@ ParsedJson MakeAgentContainer(const ParsedJson& pod, const ParsedJson& container
   agent["command"] = {"etcd-warden", remote::kAgentCommand, kIdleFlag};
   agent["env"] = CopyVariables(pod, container);
   CopyFields(container, {"envFrom"}, agent);
-  // The user of etcd's image is not shown. The agent finds out whether this guess is right.
+  // The pod does not show the default user of etcd's image. The agent checks this guess.
   if (!At(spec, "securityContext").contains("runAsUser")) {
     machine::ProgramFlags names;
     for (const ParsedJson& each : At(container, "env")) names.emplace(TextAt(each, "name"), "");
@@ -166,7 +166,7 @@ machine::WorkloadEtcd DescribeEtcdOfPod(const ParsedJson& pod, const ParsedJson&
   for (std::string& word : FindStrings(container, "args")) etcd.command.push_back(std::move(word));
   if (FindNamed(At(container, "env"), "HOSTNAME").is_null()) etcd.environment["HOSTNAME"] = name;
   for (const ParsedJson& mount : At(container, "volumeMounts")) {
-    if (IsLastingVolume(FindNamed(At(pod, "spec/volumes"), TextAt(mount, "name"))))
+    if (IsPersistentVolume(FindNamed(At(pod, "spec/volumes"), TextAt(mount, "name"))))
       etcd.volumes.emplace_back(TextAt(mount, "mountPath"));
   }
   return etcd;
@@ -206,12 +206,12 @@ ParsedJson MakeHelperPod(const ParsedJson& pod, const ParsedJson& container,
                          const HelperImage& image) {
   const ParsedJson& own = At(pod, "spec");
   const ParsedJson agent = MakeAgentContainer(pod, container, image.name);
-  ParsedJson program = MakeContainer("etcd", own, container);
-  program["image"] = ImageOf(container);
-  // With Always, this proves that the registry is reachable before any member is stopped.
-  CopyFields(container, {"imagePullPolicy"}, program);
-  program["command"] = {"etcd", "gateway", "start", "--listen-addr=127.0.0.1:0"};
-  ParsedJson spec = {{"containers", ParsedJson::array({agent, program})},
+  ParsedJson etcd_container = MakeContainer("etcd", own, container);
+  etcd_container["image"] = ImageOf(container);
+  // With Always, this verifies that the registry is reachable before any member is stopped.
+  CopyFields(container, {"imagePullPolicy"}, etcd_container);
+  etcd_container["command"] = {"etcd", "gateway", "start", "--listen-addr=127.0.0.1:0"};
+  ParsedJson spec = {{"containers", ParsedJson::array({agent, etcd_container})},
                      {"restartPolicy", "Never"},
                      {"shareProcessNamespace", true},
                      {"automountServiceAccountToken", false},
@@ -223,7 +223,7 @@ ParsedJson MakeHelperPod(const ParsedJson& pod, const ParsedJson& container,
        "dnsConfig", "imagePullSecrets", "serviceAccountName", "runtimeClassName"},
       spec);
   if (!PodExists(pod)) ScheduleLikeMember(own, spec);
-  // The kubelet would change the rights of all files while etcd uses them.
+  // Otherwise the kubelet would change the permissions of all files while etcd uses them.
   if (At(spec, "securityContext").contains("fsGroup"))
     spec["securityContext"]["fsGroupChangePolicy"] = "OnRootMismatch";
   for (const ParsedJson& secret : image.pull_secrets) {

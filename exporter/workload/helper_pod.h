@@ -1,4 +1,4 @@
-// Reads the pod of a member, and writes the manifest of its helper. Pure.
+// Inspects a member's pod, and builds the manifest of its helper pod. Does no I/O.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@
 
 namespace warden::workload {
 
-// The end of an image name with which the kubelet cannot start a container.
+// A suffix that makes an image name invalid, so that the kubelet cannot start the container.
 inline constexpr std::string_view kStopMark = "#stopped-by-etcd-warden";
 inline constexpr const char* kAgentContainer = "etcd-warden";
 
@@ -22,10 +22,10 @@ struct HelperImage {
 Result<ParsedJson> FindEtcdContainer(const ParsedJson& spec);
 // The image of the container, without kStopMark.
 std::string ImageOf(const ParsedJson& container);
-// Whether the container has a hook that does more than to wait before each stop.
+// Whether the container has a preStop hook that does more than sleep.
 bool HasStopHook(const ParsedJson& container);
 
-// Leaves the commands for people empty.
+// Does not set the stop, start and log commands that are suggested to the user.
 machine::WorkloadEtcd DescribeEtcdOfPod(const ParsedJson& pod, const ParsedJson& container);
 
 // False if the manifest shows that the data is lost with the pod.
@@ -37,9 +37,10 @@ std::string FindDaemonConfig(const ParsedJson& pod);
 bool IsHelperPod(const ParsedJson& pod);
 
 std::string HelperNameOf(const std::string& pod_name);
-// The helper runs on the node of the pod, with its volumes, variables and security settings, but
-// without its labels and its token. It belongs to the pod, so it never holds a claim without it.
-// If the pod does not exist, the helper is scheduled in its place and belongs to the StatefulSet.
+// The helper runs on the pod's node, with its volumes, environment and security settings, but
+// without its labels and its token. The pod owns it, so it never keeps a PVC in use after the pod
+// is gone. If the pod does not exist, the helper is scheduled in its place and the StatefulSet owns
+// it.
 ParsedJson MakeHelperPod(const ParsedJson& pod, const ParsedJson& container,
                          const HelperImage& image);
 

@@ -50,7 +50,7 @@ class StatefulSet final : public Workload {
       : options_(std::move(options)), kubectl_(std::move(kubectl)), object_(std::move(object)) {}
 
   // Without the right to list Services, only the Service of the StatefulSet is known.
-  void ReadNeighbours() {
+  void ReadDaemonsAndServices() {
     daemons_ = ListDaemonPods("app.kubernetes.io/name=etcd-warden");
     // The chart's nameOverride changes the label. The wider query is slow in a large namespace.
     if (daemons_.ok() && daemons_->empty()) daemons_ = ListDaemonPods("app.kubernetes.io/name");
@@ -349,7 +349,7 @@ class StatefulSet final : public Workload {
     return CreateObject(kubectl_, pod, is_dry_run).WithCode(Code::kPermissionDenied);
   }
 
-  // The uid keeps the change from reaching a successor of the pod.
+  // The UID keeps the patch from affecting a recreated pod with the same name.
   Status SetImage(const ParsedJson& pod, const ParsedJson& container, const std::string& image,
                   const char* dry_run = "none") const {
     if (TextAt(container, "image") == image) return {};
@@ -389,14 +389,14 @@ class StatefulSet final : public Workload {
     });
   }
 
-  // Only this reason shows that the kubelet knows the change, and will not start etcd again.
+  // Only InvalidImageName shows that the kubelet has seen the change and will not restart etcd.
   Status Stop(const ParsedJson& pod, const ParsedJson& container,
               const std::stop_token& stop) const {
     WARDEN_RETURN_IF_ERROR(SetImage(pod, container, ImageOf(container) + std::string(kStopMark)));
-    const auto is_held = [](const ParsedJson& status) {
+    const auto is_stopped = [](const ParsedJson& status) {
       return TextAt(status, "state/waiting/reason") == "InvalidImageName";
     };
-    return AwaitContainer(pod, container, "stopped", is_held, stop);
+    return AwaitContainer(pod, container, "stopped", is_stopped, stop);
   }
 
   Status AwaitStart(const ParsedJson& pod, const ParsedJson& container,
@@ -437,7 +437,7 @@ Result<std::unique_ptr<Workload>> OpenStatefulSet(const StatefulSetOptions& opti
                   "scale it to one pod per member with `" +
                       kubectl.Text({"scale", "statefulset/" + options.name, "--replicas=N"}) + "`");
   }
-  opened->ReadNeighbours();
+  opened->ReadDaemonsAndServices();
   return std::unique_ptr<Workload>(std::move(opened));
 }
 

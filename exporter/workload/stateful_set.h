@@ -1,9 +1,9 @@
-// The members in the pods of a StatefulSet.
+// Controls members that run in the pods of a StatefulSet.
 //
-// A StatefulSet cannot stop one of its pods, and a smaller number of replicas can delete claims. So
-// the StatefulSet is never changed, and no pod is deleted. A member is stopped in its pod, by an
-// image name that is not valid. The pod keeps its address, its claims and its emptyDirs, and tools
-// for GitOps see no difference. The name also records the image to which the pod returns.
+// A StatefulSet cannot stop one of its pods, and scaling it down can delete PVCs. So the
+// StatefulSet is never changed, and no pod is deleted. Instead, a member is stopped by giving its
+// container an invalid image name. The pod keeps its address, PVCs and emptyDirs, and GitOps tools
+// see no drift. The invalid name also records the original image.
 // A missing pod is created from the template when its member is first stopped or started.
 #pragma once
 

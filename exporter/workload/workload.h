@@ -1,6 +1,6 @@
-// The pods of a StatefulSet or the containers of one cluster, as the operator's kubectl, docker or
-// podman shows them. The agent of a member runs in a helper: a second pod or container with the
-// volumes, the network and the user of the member.
+// Controls a cluster's StatefulSet pods or containers through the operator's kubectl, docker or
+// podman. A member's agent runs in a helper: a second pod or container with the member's volumes,
+// network and user.
 #pragma once
 
 #include <stop_token>
@@ -15,14 +15,14 @@
 
 namespace warden::workload {
 
-// With this flag, the command of the agent only keeps a helper pod alive.
+// With this flag, the agent command only keeps a helper pod alive.
 inline constexpr const char* kIdleFlag = "--idle";
-// The configuration in a pod or container of etcd-warden.
+// The default path of the configuration file in an etcd-warden pod or container.
 inline constexpr const char* kDaemonConfig = "/etc/etcd-warden/etcd-warden.yaml";
 
 struct Replica {
   std::string place;  // "pod/etcd-0", "container/etcd-1"
-  std::string name;   // that its member probably has
+  std::string name;   // the likely name of its member
 };
 
 struct Helper {
@@ -53,7 +53,7 @@ class Workload {
   virtual std::vector<machine::DownEtcd> ListDown() const = 0;
   // Warns if the data is not on a persistent volume.
   virtual Findings CheckStorage() const = 0;
-  // Whether the endpoint leads to these members: from a daemon, or else from this machine.
+  // Whether the URL reaches these members, as seen from a daemon or from this host.
   virtual bool Serves(const std::string& url, bool is_from_daemon) const = 0;
   // For the plan: how members are stopped, and which other programs can interfere.
   virtual std::string DescribeStop() const = 0;
@@ -64,7 +64,8 @@ class Workload {
   virtual Result<Helper> StartHelper(const std::string& place, bool is_preview,
                                      const std::stop_token& stop) = 0;
   virtual Status RemoveHelper(const std::string& place) = 0;
-  // `has_quorum`: the member works, so a hook can remove it from its cluster.
+  // `has_quorum` means that the member is healthy, so a preStop hook could remove it from its
+  // cluster.
   virtual Result<std::string> Execute(machine::Control control, const std::string& place,
                                       bool has_quorum, const std::stop_token& stop) = 0;
 };

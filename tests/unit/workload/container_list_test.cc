@@ -43,7 +43,7 @@ TEST(ContainerList, KeepsACloneInAnotherProjectApart) {
   EXPECT_EQ(access.other_endpoints[0].url, "http://127.0.0.1:22379");
 }
 
-TEST(ContainerList, PassesOverClientsHelpersAndPods) {
+TEST(ContainerList, IgnoresClientsHelpersAndPods) {
   const ParsedJson member = DockerContainer("prod", "a", "", "2379");
   ParsedJson client = member;
   client["Path"] = "etcdctl";

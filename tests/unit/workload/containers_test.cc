@@ -12,7 +12,7 @@ namespace {
 
 class ContainersTest : public ::testing::Test {
  protected:
-  // The engine answers every call with the container as it was last set.
+  // The fake engine responds to every call with the container as it was last set.
   std::unique_ptr<Workload> Open() {
     const auto engine = directory_.Write("engine", "#!/bin/sh\ncat \"$0.json\"\n");
     std::filesystem::permissions(engine, std::filesystem::perms::owner_all);
