@@ -13,13 +13,13 @@ namespace warden::restore {
 namespace {
 
 // A stage after which a run can end.
-struct Ending {
+struct StopPoint {
   Stage stage;
   const char* name;
   const char* later;  // the later values of --stop-after
   const char* next;   // what the next run does
 };
-constexpr std::array<Ending, 3> kEndings = {{
+constexpr std::array<StopPoint, 3> kStopPoints = {{
     {Stage::kStopping, "stopped", ", or with --stop-after swapped or etcd",
      "waits until the other members are down, and then replaces the old data with the new data"},
     {Stage::kSwapping, "swapped", ", or with --stop-after etcd", "starts etcd on the new data"},
@@ -28,15 +28,15 @@ constexpr std::array<Ending, 3> kEndings = {{
      "control plane"},
 }};
 
-std::string QuoteEnding(Stage stage) {
+std::string QuoteStopPoint(Stage stage) {
   return "\"" + std::string(UntilName(stage)) + "\"";
 }
 
 std::string DescribeNextRun(Stage stage, const MemberRun& member) {
-  const Ending& ending = *std::ranges::find(kEndings, stage, &Ending::stage);
+  const StopPoint& point = *std::ranges::find(kStopPoints, stage, &StopPoint::stage);
   return fmt::format(
       "to continue, run the same command without --stop-after{}: it {}; `{}` undoes the restore",
-      ending.later, ending.next, member.env.progress.printer()(UndoCommand(member.journal)));
+      point.later, point.next, member.env.progress.printer()(UndoCommand(member.journal)));
 }
 
 machine::NodeContext NodeContextOf(const LocalOptions& options, const LocalContext& context) {
@@ -52,12 +52,12 @@ std::string DescribeState(const MemberRun& member) {
   return text + "partly replaced, as recorded in " + JournalPath(journal).string();
 }
 
-void ReportDoubts(const MemberRun& member) {
-  const std::string doubts = member.node.DescribeDoubts();
-  if (!doubts.empty()) member.env.progress.Step("note: " + doubts);
+void ReportCaveats(const MemberRun& member) {
+  const std::string caveats = member.node.DescribeDoubts();
+  if (!caveats.empty()) member.env.progress.Step("note: " + caveats);
 }
 
-// Reports what has happened since a failure, at the end of its message.
+// Appends what happened after a failure to its message.
 Status WithOutcome(const Status& failure, const std::string& outcome) {
   if (!failure.remedy().empty()) return failure.AndRemedy(outcome);
   return failure.WithCause(fmt::format("{}; {}", failure.cause(), outcome));
@@ -73,7 +73,8 @@ class LocalRun {
         member_(member),
         journal_(member.journal),
         peers_(run.plan, run.member, member, NodeContextOf(options, context)) {
-    // A neighbour that does not wait for this node can be down only for a moment.
+    // Poll while stopping, because a peer that does not wait for this node may be down only
+    // briefly.
     if (!options.peers_stopped) member.while_stopping = [this] { return peers_.Look(); };
   }
 
@@ -81,9 +82,9 @@ class LocalRun {
     WARDEN_RETURN_IF_ERROR(journal_.id.empty() ? Begin() : Continue());
     if (IsPastUntil()) return {};
     Status done = RunAfterPreparation();
-    ReportDoubts(member_);
-    if (done.ok() || answer_ == OperatorAnswer::kLeave) return done;
-    if (answer_ == OperatorAnswer::kUndo || !HasServed(journal_)) return UndoAfter(done);
+    ReportCaveats(member_);
+    if (done.ok() || choice_ == OperatorAnswer::kLeave) return done;
+    if (choice_ == OperatorAnswer::kUndo || !HasServed(journal_)) return UndoAfter(done);
     return LeaveUnfinished(done.WithContext("etcd has served the new data, so nothing was undone"));
   }
 
@@ -102,7 +103,7 @@ class LocalRun {
     return RunStage(Stage::kPrepared, run_, member_);
   }
 
-  // The node can have been stopped since the last run, so a failure says how it is.
+  // The previous run may have stopped the node, so a failure reports its current state.
   Status Continue() {
     Status failure = CheckNode(run_, member_);
     if (failure.ok()) {
@@ -110,7 +111,7 @@ class LocalRun {
       if (failure.ok()) return {};
       const auto journals = FindJournals(context_.env.files, journal_.data_dir);
       if (journals.ok() && !journals->empty() && journals->front().state == RunState::kUndone) {
-        journal_ = journals->front();  // the preparation has given the new data up
+        journal_ = journals->front();  // the preparation has discarded the new data
         return UndoAfter(failure);
       }
       failure = failure.WithContext("the new data could not be verified again");
@@ -127,7 +128,7 @@ class LocalRun {
     if (*options_.until >= reached) return false;
     context_.env.progress.Step(
         "nothing was changed: restore " + journal_.id + " is already past step " +
-        QuoteEnding(*options_.until) + ", and its last step was " + QuoteEnding(reached) +
+        QuoteStopPoint(*options_.until) + ", and its last step was " + QuoteStopPoint(reached) +
         ": the new data is in " + journal_.data_dir.string() + ", and etcd " +
         (is_started ? "was" : "is not") + " started on it; " + DescribeNextRun(reached, member_));
     return true;
@@ -143,7 +144,7 @@ class LocalRun {
         WARDEN_RETURN_IF_ERROR(RunStage(stage, run_, member_));
       }
       if (options_.until != stage) continue;
-      context_.env.progress.Step("stopping after step " + QuoteEnding(stage) + ": " +
+      context_.env.progress.Step("stopping after step " + QuoteStopPoint(stage) + ": " +
                                  DescribeNextRun(stage, member_));
       return {};
     }
@@ -178,9 +179,9 @@ class LocalRun {
     const std::string stopped = "stopped before this step: " + what;
     if (context_.env.stop.stop_requested()) return {Code::kCancelled, stopped};
     context_.env.progress.Step(what);
-    WARDEN_ASSIGN_OR_RETURN(answer_, context_.ask(what));
-    if (answer_ == OperatorAnswer::kContinue) return {};
-    const bool undoes = answer_ == OperatorAnswer::kUndo && !journal_.id.empty();
+    WARDEN_ASSIGN_OR_RETURN(choice_, context_.ask(what));
+    if (choice_ == OperatorAnswer::kContinue) return {};
+    const bool undoes = choice_ == OperatorAnswer::kUndo && !journal_.id.empty();
     return {Code::kAborted, undoes ? "the operator chose to undo the restore" : stopped};
   }
 
@@ -198,10 +199,10 @@ class LocalRun {
   MemberRun& member_;
   Journal& journal_;
   Peers peers_;
-  OperatorAnswer answer_ = OperatorAnswer::kContinue;  // to the last question
+  OperatorAnswer choice_ = OperatorAnswer::kContinue;  // to the last question
 };
 
-// An undo that was killed comes to its end before a restore begins.
+// Completes an undo that was killed, before a new restore begins.
 Status EndEarlierUndo(const RunOptions& run, const LocalOptions& options,
                       const LocalContext& context) {
   const MemberDirectories* place = run.plan.PlaceOf(run.member);
@@ -217,13 +218,13 @@ Status EndEarlierUndo(const RunOptions& run, const LocalOptions& options,
 }  // namespace
 
 std::string_view UntilName(Stage stage) {
-  const auto* ending = std::ranges::find(kEndings, stage, &Ending::stage);
-  return ending == kEndings.end() ? "" : ending->name;
+  const auto* point = std::ranges::find(kStopPoints, stage, &StopPoint::stage);
+  return point == kStopPoints.end() ? "" : point->name;
 }
 
 std::optional<Stage> ParseUntil(std::string_view name) {
-  const auto* ending = std::ranges::find(kEndings, name, &Ending::name);
-  return ending == kEndings.end() ? std::nullopt : std::optional(ending->stage);
+  const auto* point = std::ranges::find(kStopPoints, name, &StopPoint::name);
+  return point == kStopPoints.end() ? std::nullopt : std::optional(point->stage);
 }
 
 Result<Journal> RunLocally(const RunOptions& run, const LocalOptions& options,
@@ -263,7 +264,7 @@ Status UndoLocally(Journal& journal, const LocalOptions& options, const LocalCon
     if (back.ok()) back = RunUndoStage(stage, member);
   }
   journal = member.journal;
-  ReportDoubts(member);
+  ReportCaveats(member);
   if (back.ok() || !has_node) return back;
   return WithOutcome(back, DescribeState(member))
       .AndRemedy(Remedy("correct this, then ").Then(again));

@@ -1,9 +1,9 @@
-// Runs the stages on this machine alone, while other runs do so on the other machines. It asks
+// Runs the restore stages on this host, while separate runs do so on the other hosts. It prompts
 // before each change, and waits until the old members are down (peers.h).
 //
-// A failure or an interruption is undone. After etcd has served the new data, only the operator
-// decides that, because an undo puts writes aside. A kill leaves the journal, with which the next
-// run continues or an undo goes back.
+// A failure or an interruption is undone automatically, until etcd has served the new data. After
+// that, only the operator can choose an undo, because it sets new writes aside. If the process is
+// killed, the journal lets the next run continue or undo the restore.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,8 @@
 
 namespace warden::restore {
 
-// The values of --until. "etcd" waits for no quorum, so that one person can start several nodes.
+// Converts the values of --stop-after. "etcd" does not wait for a quorum, so that one person can
+// start several nodes.
 std::string_view UntilName(Stage stage);
 std::optional<Stage> ParseUntil(std::string_view name);
 
@@ -29,9 +30,9 @@ enum class OperatorAnswer : std::uint8_t {
 
 struct LocalOptions {
   Files::Path manifests = "/etc/kubernetes/manifests";
-  bool peers_stopped = false;       // the operator has made sure of it
+  bool peers_stopped = false;       // the operator confirms that they are stopped
   std::optional<Stage> until = {};  // the last stage of this run
-  Milliseconds timeout{600'000};    // of each wait
+  Milliseconds timeout{600'000};    // applies to each wait
 };
 
 struct LocalContext {
@@ -47,8 +48,8 @@ struct LocalContext {
 Result<Journal> RunLocally(const RunOptions& run, const LocalOptions& options,
                            const LocalContext& context);
 
-// Runs the stages of an undo on the node that the journal names, and ignores interruptions. Also
-// completes an undo that was killed. Does nothing if nothing is left.
+// Runs the undo stages on the journal's node, and ignores interruptions. Also completes an undo
+// that was killed. Does nothing if the undo is already complete.
 Status UndoLocally(Journal& journal, const LocalOptions& options, const LocalContext& context);
 
 }  // namespace warden::restore

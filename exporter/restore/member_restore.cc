@@ -21,7 +21,7 @@ namespace warden::restore {
 namespace {
 
 // Saves a plan that has no file, so that an interrupted run can continue with it.
-Status KeepPlan(const Plan& plan, const Env& env) {
+Status SaveGeneratedPlan(const Plan& plan, const Env& env) {
   const std::string path =
       SidePath(env.files, plan.places.front().data_dir, "restore-plan-" + plan.id + ".json");
   WARDEN_RETURN_IF_ERROR(SavePlan(env.files, path, plan));
@@ -50,7 +50,7 @@ Status CheckStartOf(const machine::InstalledEtcd& etcd, const RunOptions& option
       .WithContext("restore " + options.member);
 }
 
-// Chooses the data directory and its owner for the etcd of this machine.
+// Chooses the data directory and its owner for this host's etcd.
 Status ChoosePlace(RunOptions& options, const PlacementOptions& placement, const Env& env) {
   Files& files = env.files;
   const auto place =
@@ -68,11 +68,11 @@ Status ChoosePlace(RunOptions& options, const PlacementOptions& placement, const
   WARDEN_ASSIGN_OR_RETURN(const auto installed, placement.etcd
                                                     ? std::vector{*placement.etcd}
                                                     : machine::FindInstalled(files, search));
-  // With another data directory, the log directory of the old member must stay, too.
-  const bool is_log_of_other = std::ranges::any_of(installed, [&](const auto& etcd) {
+  // A restore into another data directory must not replace the old member's WAL directory.
+  const bool is_wal_of_other_member = std::ranges::any_of(installed, [&](const auto& etcd) {
     return etcd.wal_dir && etcd.wal_dir == place->wal_dir && etcd.data_dir != place->data_dir;
   });
-  if (is_log_of_other && wal_dir.empty()) place->wal_dir.reset();
+  if (is_wal_of_other_member && wal_dir.empty()) place->wal_dir.reset();
   const Result<FoundDirectories> found =
       FindDirectories(files, options.plan, options.member, installed);
   if (found.ok()) {
@@ -100,16 +100,17 @@ Status ChoosePlace(RunOptions& options, const PlacementOptions& placement, const
   return placement.is_preview ? Status() : MakeRoomFor(files, place->data_dir, options.owner);
 }
 
-// Whether old members are down: those that go on serve the old data, and clients may write to it.
+// Checks that the old members are down, because a running one serves the old data and accepts
+// writes.
 Status CheckPeers(const RunOptions& options, const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const Listeners listeners,
                           FindListeners(options.plan, options.member, env));
   if (listeners.answered.empty()) {
-    const std::string doubts = DescribeDoubts(listeners);
-    if (doubts.empty()) {
+    const std::string caveats = DescribeDoubts(listeners);
+    if (caveats.empty()) {
       env.progress.Detail("preflight peers-down: ok: no server listens at the peer URLs");
     } else {
-      env.progress.Step("preflight peers-down: ok: not confirmed: " + doubts);
+      env.progress.Step("preflight peers-down: ok: not confirmed: " + caveats);
     }
     return {};
   }
@@ -144,15 +145,16 @@ Status CheckOldCluster(const RunOptions& options, const Env& env) {
   return {};
 }
 
-// Whatever the plan was made from, the snapshot that was restored here may lie in a catalogue.
+// Records the new cluster in the restored snapshot's backup directory, if it is in one. That file
+// may differ from the one that the plan was made from.
 void ContinueBackups(const RunOptions& options, const Env& env) {
-  const auto told = TellCatalogue(env.files, options.plan, options.snapshot, env.clock.Now());
-  if (!told.ok()) {
+  const auto recorded = TellCatalogue(env.files, options.plan, options.snapshot, env.clock.Now());
+  if (!recorded.ok()) {
     env.progress.Step(fmt::format(
         "cannot record the new cluster in the backup directory: {}; run `{}` instead",
-        told.error().message(), env.progress.printer()({"backup adopt", {"PLAN.json"}})));
-  } else if (*told) {
-    env.progress.Step("backups of the new cluster continue in " + (*told)->string());
+        recorded.error().message(), env.progress.printer()({"backup adopt", {"PLAN.json"}})));
+  } else if (*recorded) {
+    env.progress.Step("backups of the new cluster continue in " + (*recorded)->string());
   }
 }
 
@@ -165,7 +167,7 @@ Result<Journal> RestoreStopped(const RunOptions& options, const Env& env) {
                       " was started with --kubeadm, which moved the node's manifests aside",
                   {"continue with --kubeadm, or undo it with ", UndoCommand(*begun)});
   }
-  // Once the new data is in place, only the receipt is left.
+  // Once the new data is in place, only the report remains to be written.
   const bool is_swapped = begun && begun->state == RunState::kSwapped;
   if (!is_swapped) WARDEN_RETURN_IF_ERROR(CheckAllIsDown(options, env));
   const auto node = machine::MakeStoppedNode();
@@ -200,14 +202,14 @@ Status PlaceMember(RunOptions& run, const PlacementOptions& options, const Env& 
   if (run.snapshot.empty()) run.snapshot = run.plan.snapshot.file;
   run.snapshot = std::filesystem::absolute(run.snapshot).lexically_normal();
   WARDEN_RETURN_IF_ERROR(ChoosePlace(run, options, env));
-  return options.saves_plan && !options.is_preview ? KeepPlan(run.plan, env) : Status();
+  return options.saves_plan && !options.is_preview ? SaveGeneratedPlan(run.plan, env) : Status();
 }
 
 Status PreviewMember(const RunOptions& run, const Env& env) {
   WARDEN_RETURN_IF_ERROR(FindBegun(env.files, run).status());
   MemberDirectories place = *run.plan.PlaceOf(run.member);
   const Files::Path parent = machine::NearestDirectory(env.files, place.data_dir.parent_path());
-  // The run creates a missing parent, on the disk of the next directory.
+  // The run creates a missing parent, so check the file system of the directory above it.
   const Files::Path around = place.data_dir.parent_path();
   if (parent != around && parent == around.parent_path()) {
     place.data_dir = place.data_dir.parent_path();

@@ -1,5 +1,5 @@
-// The whole restore of the member of this machine: chooses its directories, checks that the old
-// cluster is down, runs the stages, and lets the backups continue.
+// Restores this host's member: chooses its directories, checks that the old cluster is down, runs
+// the stages, and records the new cluster so that backups continue.
 #pragma once
 
 #include <functional>
@@ -31,12 +31,12 @@ struct PlacementOptions {
   bool saves_plan = false;
   bool is_preview = false;   // nothing is created or saved
   bool notes_choice = true;  // a note says which data directory was chosen, and why
-  std::optional<machine::InstalledEtcd> etcd = {};  // nullopt: it is found on this machine
+  std::optional<machine::InstalledEtcd> etcd = {};  // nullopt: discover it on this host
 };
 
-// Completes `run` for this machine: the directories of `run.member`, who must be in the plan, their
-// owner, and the path of the snapshot. May create the parent of the data directory. Fails as
-// FindDirectories and ChooseOwner, and if etcd would not start (machine/preflight.h).
+// Completes `run` for this host: the directories of `run.member`, which must be in the plan, their
+// owner, and the snapshot's path. May create the parent of the data directory. Returns the errors
+// of FindDirectories and ChooseOwner, and fails if etcd would not start (machine/preflight.h).
 Status PlaceMember(RunOptions& run, const PlacementOptions& options, const Env& env);
 
 // Reports the checks of the directories of a placed member, and changes nothing. etcd can still
@@ -55,8 +55,8 @@ class MemberRestore {
   static Result<MemberRestore> Prepare(RunOptions run, const Files::Path& identity_file,
                                        const Env& env);
 
-  // Restores a member whose etcd is stopped, and returns the receipt. kFailedPrecondition: this
-  // member or another old member still runs. Also fails as the steps of run.h.
+  // Restores a member whose etcd is stopped, and returns the journal. kFailedPrecondition: this
+  // member or another old member is still running. Also returns the errors of the steps in run.h.
   Result<Journal> Execute();
 
   // Restores a member that is a static pod, as RunLocally does.

@@ -9,9 +9,9 @@
 namespace warden::restore {
 namespace {
 
-// The time between two questions whether a peer that is up belongs to the new cluster.
-constexpr Seconds kNewMemberLook{5};
-// The time for which this node stays down after its peers, so that they see it down, too.
+// How often to check whether a running peer belongs to the new cluster.
+constexpr Seconds kNewMemberCheckInterval{5};
+// How long this node stays down after its peers, so that they see it down too.
 constexpr Seconds kSettleTime{3};
 
 }  // namespace
@@ -56,14 +56,14 @@ const Peers::Peer* Peers::NextSilent(const std::vector<Peer*>& unseen) {
 
 Status Peers::Look() {
   const std::vector<Peer*> unseen = Unseen();
-  // A silent one takes all of the time that it is given, in which a neighbour may be down and up
-  // again: so one of them in each look.
+  // Probe only one unresponsive peer per round. Each takes the whole timeout, during which another
+  // peer could stop and restart unnoticed.
   const Peer* next_silent = NextSilent(unseen);
   for (Peer* peer : unseen) {
     if (peer->silent_since && peer != next_silent) continue;
     const SteadyTime asked = context_.env.clock.Steady();
     const Result<TcpAnswer> answer = context_.probes.Ask(peer->url, context_.env.stop);
-    // A stop also ends the wait for an answer, which then says nothing.
+    // Cancellation also ends the probe, so its result is meaningless.
     if (context_.env.stop.stop_requested()) return {Code::kCancelled, "stopped"};
     peer->failure = answer.status().message();
     if (!answer.ok()) {
@@ -80,12 +80,12 @@ Status Peers::Await(bool are_stopped) {
   WARDEN_RETURN_IF_ERROR(SaveNotes(are_stopped));
   if (are_stopped) return RecordStep(member_, "peers stopped, according to --peers-stopped");
   context_.env.progress.Step("wait until the other members of the old cluster are down");
-  SteadyTime next_question = context_.env.clock.Steady();
+  SteadyTime next_check = context_.env.clock.Steady();
   const auto missing = [&]() -> Result<std::string> {
     WARDEN_RETURN_IF_ERROR(Look());
-    if (context_.env.clock.Steady() >= next_question) {
+    if (context_.env.clock.Steady() >= next_check) {
       WARDEN_ASSIGN_OR_RETURN(const bool is_new, AskForNewMember());
-      if (!is_new) next_question = context_.env.clock.Steady() + kNewMemberLook;
+      if (!is_new) next_check = context_.env.clock.Steady() + kNewMemberCheckInterval;
     }
     if (Unseen().empty()) return std::string();
     return "these members may still be running: " + ListMissing();

@@ -27,9 +27,9 @@
 namespace warden::restore {
 namespace {
 
-// Warns of newer backups in the catalogue.
-void RemarkOnCatalogue(const backup::Listing& listing, const recovery_point::Location& source,
-                       Findings& remarks) {
+// Warns about newer backups in the backup directory.
+void WarnAboutNewerLocalBackups(const backup::Listing& listing,
+                                const recovery_point::Location& source, Findings& remarks) {
   const backup::Manifest& chosen = *source.manifest;
   const backup::Manifest* newest = listing.NewestGood();
   const bool is_same_state = newest != nullptr && newest->cluster_id == chosen.cluster_id &&
@@ -41,8 +41,8 @@ void RemarkOnCatalogue(const backup::Listing& listing, const recovery_point::Loc
                                "; to restore that backup, specify its ID instead of \"latest\""));
   }
   for (const backup::Unusable& each : listing.UnusableAfter(chosen)) {
-    const bool is_told = source.refused.find(each.id) != std::string::npos;
-    if (is_told) continue;
+    const bool is_reported = source.refused.find(each.id) != std::string::npos;
+    if (is_reported) continue;
     const bool can_fetch = each.may_have_good_copy && source.has_destinations;
     remarks.push_back(
         PlanRisk("backup", "backup " + each.id + " is newer, but " + each.fault +
@@ -51,7 +51,8 @@ void RemarkOnCatalogue(const backup::Listing& listing, const recovery_point::Loc
 }
 
 // Warns if another etcd-warden, which shares the lock in etcd, may have taken a newer backup.
-Status RemarkOnOthers(Files& files, const recovery_point::Location& source, Findings& remarks) {
+Status WarnAboutOtherHosts(Files& files, const recovery_point::Location& source,
+                           Findings& remarks) {
   const Files::Path directory = source.catalogue / backup::kJobsName;
   WARDEN_ASSIGN_OR_RETURN(const bool has_jobs, Exists(files, directory));
   if (!has_jobs) return {};  // Attach would create the directory
@@ -74,21 +75,21 @@ Status RemarkOnOthers(Files& files, const recovery_point::Location& source, Find
 
 // Returns the risks about the origin of the backup, which has a manifest. kDataLoss: the manifest
 // is forged.
-Result<Findings> RemarkOnOrigin(Files& files, const recovery_point::Location& source) {
+Result<Findings> CheckManifestSignature(Files& files, const recovery_point::Location& source) {
   const backup::Manifest& manifest = *source.manifest;
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(source.manifest_key_file));
   // The manifest of a preview is not stored.
   WARDEN_ASSIGN_OR_RETURN(
-      const backup::ManifestProof proof,
+      const backup::ManifestProof signature,
       source.assembled ? backup::Prove(DumpJson(backup::ToJson(manifest)), keys)
                        : backup::ProveStored(files, source.path.parent_path(), manifest.id, keys));
-  if (proof == backup::ManifestProof::kForged) return backup::ForgedManifest(manifest.id);
+  if (signature == backup::ManifestProof::kForged) return backup::ForgedManifest(manifest.id);
   Findings remarks;
-  if (proof == backup::ManifestProof::kUnsigned) {
+  if (signature == backup::ManifestProof::kUnsigned) {
     remarks.push_back(PlanRisk("origin",
                                "the backup's manifest is unsigned: the backup was taken before "
                                "manifest_key_file was set, or the signature was removed"));
-  } else if (proof == backup::ManifestProof::kNoKey &&
+  } else if (signature == backup::ManifestProof::kNoKey &&
              (manifest.stored || backup::IsFetched(manifest))) {
     remarks.push_back(PlanRisk("origin",
                                "the backup comes from a destination and cannot be authenticated "
@@ -97,14 +98,14 @@ Result<Findings> RemarkOnOrigin(Files& files, const recovery_point::Location& so
   return remarks;
 }
 
-// Returns a risk for each sign that "latest" does not mean the newest backup: a newer backup is
-// dated in the future, damaged or in quarantine, or is on another machine or at a destination.
-Findings RemarkOnNewer(Files& files, const recovery_point::Location& source) {
+// Returns a warning for each sign that "latest" is not the newest backup: a newer one is dated in
+// the future, damaged or quarantined, or is on another host or at a destination.
+Findings WarnAboutNewerBackups(Files& files, const recovery_point::Location& source) {
   Findings remarks;
   if (!source.refused.empty()) remarks.push_back(PlanRisk("backup", source.refused));
   const auto listing = backup::ListAbridged(files, source.catalogue);
-  if (listing.ok()) RemarkOnCatalogue(*listing, source, remarks);
-  for (const Status& read : {listing.status(), RemarkOnOthers(files, source, remarks)}) {
+  if (listing.ok()) WarnAboutNewerLocalBackups(*listing, source, remarks);
+  for (const Status& read : {listing.status(), WarnAboutOtherHosts(files, source, remarks)}) {
     if (read.ok() || read.code() == Code::kNotFound) continue;
     remarks.push_back(
         PlanRisk("backup", "it is unknown whether a newer backup exists: " + read.message()));
@@ -112,7 +113,7 @@ Findings RemarkOnNewer(Files& files, const recovery_point::Location& source) {
   return remarks;
 }
 
-Finding RemarkOnPacking(const offsite::UnpackedFile& file) {
+Finding MakePackingNote(const offsite::UnpackedFile& file) {
   const bool is_encrypted = file.layers().front() == "age";
   return PlanNote("snapshot",
                   "the file is packed (" + Join(file.layers(), ", ") +
@@ -120,15 +121,15 @@ Finding RemarkOnPacking(const offsite::UnpackedFile& file) {
                       (is_encrypted ? ", and `restore run` needs --key-file FILE" : ""));
 }
 
-Finding RemarkOnWindow(const recovery_point::RecoveryWindow& window) {
+Finding MakeWindowNote(const recovery_point::RecoveryWindow& window) {
   const std::string times = window.DescribeTimes();
   return PlanNote("earlier states",
                   "--at-revision restores any of the " + window.DescribeRevisions() +
                       (times.empty() ? "" : ", and --at-time a time from " + times));
 }
 
-// Adds to the facts about the unpacked snapshot at `path` which states it has, and the state that
-// the target chooses. Fails as recovery_point::ResolveTarget and GatherMoment.
+// Adds the snapshot's recovery window and the target's state to `facts`. `path` is the unpacked
+// snapshot. Returns the errors of recovery_point::ResolveTarget and GatherMoment.
 Status AddMoment(Files& files, const Files::Path& path,
                  const recovery_point::RecoveryTarget& target, backup::Timeline timeline,
                  const std::stop_token& stop, ReadFacts& facts) {
@@ -138,7 +139,7 @@ Status AddMoment(Files& files, const Files::Path& path,
       .oldest = std::max<std::int64_t>(snapshot.compact_revision, 1),
       .newest = snapshot.revision,
       .timeline = std::move(timeline)};
-  if (window.has_earlier()) facts.remarks.push_back(RemarkOnWindow(window));
+  if (window.has_earlier()) facts.remarks.push_back(MakeWindowNote(window));
   if (!target.given()) return {};
   WARDEN_ASSIGN_OR_RETURN(const recovery_point::ResolvedTarget chosen,
                           recovery_point::ResolveTarget(target, window));
@@ -161,8 +162,8 @@ Status AddMoment(Files& files, const Files::Path& path,
   return {};
 }
 
-// Returns every time at which the catalogue knows a revision, for all its clusters: a cluster that
-// was restored before has another id, and clients that have seen its revisions.
+// Returns every known pair of time and revision, for all clusters in the listing. A previously
+// restored cluster has another ID, but clients have seen its revisions too.
 std::vector<RevisionPoint> PointsOf(const backup::Listing& listing) {
   std::vector<RevisionPoint> points;
   for (const backup::Manifest& backup : listing.backups) {
@@ -175,8 +176,10 @@ std::vector<RevisionPoint> PointsOf(const backup::Listing& listing) {
   return points;
 }
 
-// Where the restored clusters began that were seen: what a restore raised was never written.
-void AddBeginnings(Files& files, const Files::Path& catalogue, std::vector<RevisionPoint>& seen) {
+// Adds the initial revision of each restored cluster in `seen`, so that its revision bump does not
+// count as lost writes.
+void AddInitialRevisions(Files& files, const Files::Path& catalogue,
+                         std::vector<RevisionPoint>& seen) {
   const auto lineage = backup::Lineage::Load(files, catalogue);
   if (!lineage.ok()) return lineage.error().IgnoreError("the reported loss is a lower bound");
   for (const backup::RestoredCluster& each : lineage->restores()) {
@@ -187,34 +190,35 @@ void AddBeginnings(Files& files, const Files::Path& catalogue, std::vector<Revis
   }
 }
 
-// Adds what the catalogue knows of the cluster's revisions. If the catalogue cannot be read, the
-// plan warns and expects more revisions.
-void AddSeen(Files& files, const Files::Path& catalogue, PlanWishes& wishes) {
+// Adds the revisions that the backup directory has recorded. If it cannot be read, the plan warns
+// and assumes that there were more.
+void AddSeenRevisions(Files& files, const Files::Path& catalogue, PlanWishes& cluster_options) {
   const Result<backup::Listing> listing = backup::ListAbridged(files, catalogue);
   if (!listing.ok()) {
-    wishes.unseen = listing.error().message();
+    cluster_options.unseen = listing.error().message();
     return;
   }
-  std::ranges::copy(PointsOf(*listing), std::back_inserter(wishes.seen));
+  std::ranges::copy(PointsOf(*listing), std::back_inserter(cluster_options.seen));
   for (const backup::Manifest& backup : listing->backups) {
-    wishes.listed.insert(wishes.listed.end(), backup.members.begin(), backup.members.end());
+    cluster_options.listed.insert(cluster_options.listed.end(), backup.members.begin(),
+                                  backup.members.end());
   }
   const auto marks = backup::LoadRevisionMarks(files, catalogue);
   if (!marks.ok()) {
-    wishes.unseen = marks.error().message();
+    cluster_options.unseen = marks.error().message();
     return;
   }
   for (const backup::RevisionMark& mark : *marks) {
-    wishes.seen.push_back(
+    cluster_options.seen.push_back(
         {.at = mark.at, .revision = mark.revision, .cluster_id = mark.cluster_id});
   }
-  AddBeginnings(files, catalogue, wishes.seen);
+  AddInitialRevisions(files, catalogue, cluster_options.seen);
 }
 
 // A new host has only the backup that it fetched. Later copies show the revisions that clients have
 // seen, including the bump of an earlier restore.
 Status AddSeenAtDestination(const recovery_point::Request& request, const Env& env,
-                            PlanWishes& wishes) {
+                            PlanWishes& cluster_options) {
   constexpr std::chrono::minutes kListingTimeout{5};
   WARDEN_ASSIGN_OR_RETURN(
       const config::DestinationConfig* destination,
@@ -226,9 +230,9 @@ Status AddSeenAtDestination(const recovery_point::Request& request, const Env& e
                                {.unproven = request.fetch.unproven}, {env, instruments},
                                env.After(kListingTimeout)));
   for (const auto& [id, copy] : round.copies) {
-    wishes.seen.push_back({.at = copy.created,
-                           .revision = copy.revision.value_or(copy.revision_before),
-                           .cluster_id = copy.cluster_id});
+    cluster_options.seen.push_back({.at = copy.created,
+                                    .revision = copy.revision.value_or(copy.revision_before),
+                                    .cluster_id = copy.cluster_id});
   }
   if (!round.listing) return {Code::kPermissionDenied, "the destination cannot be listed"};
   for (const auto& [id, reason] : round.rejected) {
@@ -242,7 +246,7 @@ Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point, const
   const recovery_point::Location& source = point.location;
   Findings remarks;
   if (source.manifest) {
-    WARDEN_ASSIGN_OR_RETURN(remarks, RemarkOnOrigin(env.files, source));
+    WARDEN_ASSIGN_OR_RETURN(remarks, CheckManifestSignature(env.files, source));
   } else if (!source.manifest_key_file.empty()) {
     remarks.push_back(PlanRisk("origin",
                                "the snapshot has no readable manifest, so it cannot be "
@@ -259,9 +263,9 @@ Result<ReadFacts> VerifySource(const recovery_point::RecoveryPoint& point, const
     return fault.code() == Code::kDataLoss ? source.WithRemedy(fault) : fault;
   }
   if (source.assembled) facts->facts.backup_id.clear();  // no such backup exists
-  if (!point.file.layers().empty()) facts->remarks.push_back(RemarkOnPacking(point.file));
+  if (!point.file.layers().empty()) facts->remarks.push_back(MakePackingNote(point.file));
   if (source.is_latest) {
-    std::ranges::move(RemarkOnNewer(env.files, source), std::back_inserter(remarks));
+    std::ranges::move(WarnAboutNewerBackups(env.files, source), std::back_inserter(remarks));
   }
   remarks.insert(remarks.end(), source.remarks.begin(), source.remarks.end());
   std::ranges::move(remarks, std::back_inserter(facts->remarks));
@@ -290,10 +294,11 @@ Status AddClients(const Files::Path& path, const PlanOptions& options,
 }  // namespace
 
 Result<Plan> CreatePlan(PlanOptions options, const Env& env) {
-  PlanWishes& wishes = options.cluster;
-  const bool assumes_data_dirs = wishes.data_dirs.usual.empty() && wishes.data_dirs.by_name.empty();
-  if (assumes_data_dirs) wishes.data_dirs.usual = kUsualDataDir;
-  // Read the files of the machine before the process has the rights of the catalogue's owner.
+  PlanWishes& cluster_options = options.cluster;
+  const bool assumes_data_dirs =
+      cluster_options.data_dirs.usual.empty() && cluster_options.data_dirs.by_name.empty();
+  if (assumes_data_dirs) cluster_options.data_dirs.usual = kUsualDataDir;
+  // Read the host's files before dropping to the privileges of the backup directory's owner.
   const auto installed = machine::FindInstalled(env.files, machine::ThisMachine());
   const machine::ApiServerFiles api_server =
       options.api_server ? *options.api_server : machine::ReadApiServer(env.files);
@@ -307,19 +312,19 @@ Result<Plan> CreatePlan(PlanOptions options, const Env& env) {
   backup::Timeline timeline;
   if (const Files::Path& catalogue = point.location.catalogue; !catalogue.empty()) {
     WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(catalogue));
-    // A restore from a destination creates the catalogue, and its preview does not.
+    // A restore from a destination creates the backup directory, but its preview does not.
     const bool is_new =
         point.location.scratch && env.files.Stat(catalogue).status().code() == Code::kNotFound;
-    if (!is_new) AddSeen(env.files, catalogue, wishes);
-    const bool is_bumped = wishes.bump == PlanWishes::Bump::kAsNeeded
+    if (!is_new) AddSeenRevisions(env.files, catalogue, cluster_options);
+    const bool is_bumped = cluster_options.bump == PlanWishes::Bump::kAsNeeded
                                ? facts.facts.holds_kubernetes
-                               : wishes.bump != PlanWishes::Bump::kNone;
+                               : cluster_options.bump != PlanWishes::Bump::kNone;
     if (is_bumped && !options.source.destination.empty() && !point.location.is_latest) {
-      const Status listed = AddSeenAtDestination(options.source, env, wishes);
-      if (!listed.ok()) wishes.unseen = listed.message();
+      const Status listed = AddSeenAtDestination(options.source, env, cluster_options);
+      if (!listed.ok()) cluster_options.unseen = listed.message();
     }
     for (const backup::RevisionMark& mark : point.location.seen) {
-      wishes.seen.push_back(
+      cluster_options.seen.push_back(
           {.at = mark.at, .revision = mark.revision, .cluster_id = mark.cluster_id});
     }
     timeline = point.location.LoadTimeline(facts.facts.cluster_id, env)
@@ -330,7 +335,7 @@ Result<Plan> CreatePlan(PlanOptions options, const Env& env) {
       AddMoment(env.files, point.file.path(), point.target, std::move(timeline), env.stop, facts)));
   WARDEN_RETURN_IF_ERROR(
       point.file.Named(AddClients(point.file.path(), options, api_server, env, facts)));
-  WARDEN_ASSIGN_OR_RETURN(Plan plan, MakePlan(facts, wishes, env.clock.Now()));
+  WARDEN_ASSIGN_OR_RETURN(Plan plan, MakePlan(facts, cluster_options, env.clock.Now()));
   plan.assumes_data_dirs = assumes_data_dirs;
   if (!installed.ok()) {
     // Each run examines its own host again.
@@ -353,9 +358,9 @@ Status RemarkOnListeners(Plan& plan, const Env& env) {
   }
   WARDEN_ASSIGN_OR_RETURN(const Listeners listeners, FindListeners(plan, "", env));
   const std::string must = ": stop every old member before you restore the first member";
-  if (const std::string doubts = DescribeDoubts(listeners); !doubts.empty()) {
+  if (const std::string caveats = DescribeDoubts(listeners); !caveats.empty()) {
     const auto first_note = std::ranges::find(plan.remarks, Severity::kNote, &Finding::severity);
-    plan.remarks.insert(first_note, PlanNote("peers", doubts + must));
+    plan.remarks.insert(first_note, PlanNote("peers", caveats + must));
   }
   if (!listeners.answered.empty()) {
     plan.remarks.insert(

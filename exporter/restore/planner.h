@@ -1,4 +1,4 @@
-// Plans a restore from a recovery point and from what the catalogue and this machine know.
+// Plans a restore from a recovery point, the backup directory and this host's etcd installation.
 #pragma once
 
 #include <functional>
@@ -17,11 +17,11 @@ namespace warden::restore {
 
 struct PlanOptions {
   recovery_point::Request source;  // CreatePlan sets the fields in which commands differ
-  // Without data directories, each run finds the directory of its own machine.
+  // Without data directories, each run discovers the directory on its own host.
   PlanWishes cluster = {};
-  // Nothing is fetched or assembled into the catalogue, so the plan can be read but not run.
+  // Nothing is stored in the backup directory, so the plan can be read but not run.
   bool is_preview = false;
-  // This cluster is asked for the locks and the keys of leaders, if the snapshot has any.
+  // The cluster from which the current locks and leader keys are read, if the snapshot has any.
   std::optional<etcd::ClusterOptions> current = {};
   recovery_point::LeaderPolicy leaders = recovery_point::LeaderPolicy::kLeaveOut;
   // Gets the verified, unpacked snapshot, which can be a scratch file that ends with the call.
@@ -35,8 +35,8 @@ struct PlanOptions {
 // or its manifest is forged.
 Result<Plan> CreatePlan(PlanOptions options, const Env& env);
 
-// Adds remarks on the servers that listen at the old and the new peer URLs. They are not an error
-// yet, because a plan may be made as a rehearsal while the cluster runs.
+// Adds findings about servers that listen at the old and new peer URLs. They are not errors yet,
+// because a plan may be made as a dry run while the cluster is running.
 Status RemarkOnListeners(Plan& plan, const Env& env);
 
 // Records the new cluster in the snapshot's backup directory, pins the snapshot, adds the outcomes

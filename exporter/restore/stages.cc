@@ -39,7 +39,7 @@ Status PrepareStage(const RunOptions& run, MemberRun& member) {
 
 Status SwapStage(const RunOptions& run, MemberRun& member) {
   if (member.journal.is_swapped()) return {};
-  // Much time can have passed since the stop.
+  // Check again, because etcd may have been restarted since it was stopped.
   WARDEN_RETURN_IF_ERROR(member.node.CheckStopped(DatabasesOf(member.journal)));
   WARDEN_RETURN_IF_ERROR(member.steps.swap(member.journal, run.plan, member.env));
   return RecordStep(member, "swapped");
@@ -75,8 +75,8 @@ std::string_view UndoStageName(UndoStage stage) {
 
 Status CheckNode(const RunOptions& run, const MemberRun& member) {
   WARDEN_ASSIGN_OR_RETURN(const machine::RestoredMember restored, RestoredMemberOf(run));
-  WARDEN_ASSIGN_OR_RETURN(const auto remarks, member.node.CheckRestore(restored));
-  for (const std::string& remark : remarks) member.env.progress.Step("note: " + remark);
+  WARDEN_ASSIGN_OR_RETURN(const auto notes, member.node.CheckRestore(restored));
+  for (const std::string& note : notes) member.env.progress.Step("note: " + note);
   return {};
 }
 
@@ -104,7 +104,7 @@ Status RunStage(Stage stage, const RunOptions& run, MemberRun& member) {
     case Stage::kResuming:
       WARDEN_RETURN_IF_ERROR(member.node.StartClients());
       WARDEN_RETURN_IF_ERROR(RecordStep(member, "control plane started"));
-      // A member that has lost its journal can still run, but it gets no receipt.
+      // A member that has lost its journal can still run, but it gets no report.
       return journal.id.empty() ? Status() : Finish(journal, member.env);
     default:
       return {Code::kInternal, "a restore has no stage " + std::string(StageName(stage))};
@@ -123,7 +123,7 @@ Status RunUndoStage(UndoStage stage, MemberRun& member) {
       return journal.has_moved_data() ? Undo(journal, member.env) : Status();
     case UndoStage::kStart:
       WARDEN_RETURN_IF_ERROR(member.node.Reinstate(member.was_running));
-      // The old data is served again, so a failure of the removal keeps no client waiting.
+      // The new data is removed after the restart, so that a failed removal causes no downtime.
       if (journal.id.empty()) return {};
       return Undo(journal, member.env).WithContext("remove the new data");
     case UndoStage::kRevert:

@@ -1,8 +1,9 @@
-// The stages of a restore and of its undo, on one member. They know the machine only as a
-// machine::MemberNode. `restore run` runs them on one machine (local_run.h), and `recover` runs
-// each on all machines before the next begins.
+// Implements the stages of a restore and of its undo on one member, which they control through
+// machine::MemberNode. `restore run` runs them on one host (local_run.h), and `recover` runs each
+// stage on all hosts before the next begins.
 //
-// Each stage can be repeated, and continues where a kill has ended it.
+// The stages run in the order of kStages. An undo runs kStop, kPutBack and kStart. Each stage is
+// idempotent, and resumes where a killed process left off.
 #pragma once
 
 #include <array>
@@ -63,22 +64,22 @@ struct MemberRun {
   machine::MemberNode& node;
   Env env;
   Journal journal = {};  // has no id until the first stage has run
-  // Is called again and again while the node stops.
+  // Called repeatedly while the node stops.
   std::function<Status()> while_stopping = [] { return Status(); };
-  bool was_running = true;  // etcd, before the restore
+  bool was_running = true;  // whether etcd was running before the restore
   DataSteps steps = {};
 };
 
-// Checks that the node can be stopped and would start on the restored data, and reports its
-// remarks. Changes nothing.
+// Checks that the node can be stopped and would start on the restored data, and reports any notes.
+// Changes nothing.
 Status CheckNode(const RunOptions& run, const MemberRun& member);
 
 // Only the first stage needs the snapshot, and a member that PlaceMember has completed.
 Status RunStage(Stage stage, const RunOptions& run, MemberRun& member);
 Status RunUndoStage(UndoStage stage, MemberRun& member);
 
-// The field `procedure` of a journal has these fields next to the record of the node. A journal
-// without such a record has no notes.
+// Stored in the journal's `procedure` field, next to the node's record. A journal without such a
+// record has no notes.
 struct RunNotes {
   struct Step {
     std::string step;
@@ -89,7 +90,7 @@ struct RunNotes {
     }
   };
   std::vector<std::string> seen_down;  // the URLs of the old peers that the last run saw down
-  bool peers_stopped = false;          // the operator has said it to the last run
+  bool peers_stopped = false;          // the last run had --peers-stopped
   std::vector<Step> steps;
 
   static RunNotes Of(const Journal& journal);
@@ -98,7 +99,7 @@ struct RunNotes {
 };
 // Adds the step to the notes, unless they have it.
 Status RecordStep(MemberRun& member, const std::string& step);
-// Whether the notes say that etcd has answered on the new data, which can then have writes.
+// Whether etcd has served the new data, which may therefore contain new writes.
 bool HasServed(const Journal& journal);
 
 }  // namespace warden::restore

@@ -10,7 +10,7 @@
 namespace warden::restore {
 namespace {
 
-// Finds the restored data directory: the named one, or else the only one on this machine.
+// Finds the restored data directory: the specified one, or else the only one on this host.
 Result<Files::Path> FindDataDir(Files& files, const UndoOptions& options) {
   const Files::Path named =
       datadir::Shortest(std::filesystem::absolute(options.data_dir.value_or(kUsualDataDir)));
@@ -71,7 +71,8 @@ Result<Journal> UndoLastRestore(const UndoOptions& options, machine::NodeProbes&
   }
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock, LockRuns(env.files, data_dir));
   WARDEN_ASSIGN_OR_RETURN(std::vector<Journal> journals, FindJournals(env.files, data_dir));
-  // A kill can have come when the old data was back and the node was still stopped.
+  // An earlier undo may have been killed after it put the old data back, but before it started the
+  // node.
   for (Journal& journal : journals) {
     if (journal.state != RunState::kUndone || journal.writer_user) continue;
     WARDEN_RETURN_IF_ERROR(UndoOne(journal, options, steps));

@@ -1,4 +1,4 @@
-// Finds the last restore of this machine and undoes it.
+// Finds the last restore on this host and undoes it.
 #pragma once
 
 #include <optional>
@@ -10,7 +10,7 @@
 namespace warden::restore {
 
 struct UndoOptions {
-  // nullopt: the usual directory, or else the only directory of this machine that was restored.
+  // If nullopt, the default directory, or else the only restored directory on this host.
   std::optional<Files::Path> data_dir = {};
   std::string id = {};  // the restore that must be the last; empty: any
   // A failure here matters only if a restore of static pods must be undone.

@@ -1,4 +1,5 @@
-// The plan or snapshot with which a restored cluster is compared, and the whole comparison.
+// Loads the plan or snapshot that a restored cluster should match, and compares the cluster with
+// it.
 #pragma once
 
 #include <optional>

@@ -141,7 +141,7 @@ TEST_F(MemberRestoreTest, AnUndoIsRefusedIfTheOldDirectoryHasLostAFile) {
   }
 }
 
-TEST_F(MemberRestoreTest, AReceiptWithoutTheOldFilesNeedsTheOldDatabase) {
+TEST_F(MemberRestoreTest, AReportWithoutTheOldFilesNeedsTheOldDatabase) {
   AddOldData();
   auto journal = Restore(Options());
   ASSERT_TRUE(journal.ok()) << journal.status().message();

@@ -1,4 +1,4 @@
-// Tests plans that are made from a real catalogue, and the references of `restore check`.
+// Tests plans that are made from a real backup directory, and the references of `restore check`.
 #include "exporter/restore/planner.h"
 
 #include <gtest/gtest.h>

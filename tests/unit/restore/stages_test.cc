@@ -57,7 +57,7 @@ class StagesTest : public KubeadmNodeTest {
   }
 };
 
-TEST_F(StagesTest, AnUndoIsTakenBackWhereverItHasFailed) {
+TEST_F(StagesTest, AnUndoCanBeRevertedAfterAFailureAtAnyPoint) {
   int calls = 1;
   while (!HasFailure() && StagesTest().RevertAfterFailureAt(calls)) ++calls;
   EXPECT_GT(calls, 20);

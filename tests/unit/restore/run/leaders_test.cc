@@ -1,4 +1,4 @@
-// Tests which locks and keys of leaders are recognized, and what a plan does with them.
+// Tests which locks and leader keys are recognized, and what a plan does with them.
 #include "exporter/recovery_point/leaders.h"
 
 #include <gtest/gtest.h>
@@ -20,7 +20,7 @@ namespace {
 using recovery_point::LeaderPolicy;
 using KeyNames = std::vector<std::string>;
 
-// Answers reads of single keys.
+// Serves reads of single keys.
 class LivingClaims final : public etcd::Edits {
  public:
   Result<etcd::KeyPage> Read(const etcd::KeyRange& range, const Deadline& /*deadline*/) override {
