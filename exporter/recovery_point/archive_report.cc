@@ -40,8 +40,9 @@ void AddLoneBackups(const archive::ArchiveReader& reader,
   }
 }
 
-Result<archive::Inspection> InspectHere(ArchivedStates& states,
-                                        const config::ClusterConfig& cluster, const Env& env) {
+Result<archive::Inspection> InspectLocalArchive(ArchivedStates& states,
+                                                const config::ClusterConfig& cluster,
+                                                const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, states.Backups());
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys,
                           DigestKeys::Read(cluster.backup->manifest_key_file));
@@ -52,7 +53,7 @@ Result<archive::Inspection> InspectHere(ArchivedStates& states,
   return inspection;
 }
 
-// Each change of the keys is followed by a backup, so the copies in a range name all its keys.
+// A backup follows each key rotation, so the copies in a range list all of its recipients.
 std::vector<std::string> ListRecipients(const archive::Range& range, const ArchivedStates& states,
                                         const std::vector<backup::Manifest>& copies) {
   std::set<std::string> keys;
@@ -73,7 +74,7 @@ Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster, Store
   const std::string& destination = place.destination;
   if (destination.empty()) {
     WARDEN_ASSIGN_OR_RETURN(const auto states, ArchivedStates::Open({.cluster = cluster}, env));
-    WARDEN_ASSIGN_OR_RETURN(archive::Inspection found, InspectHere(*states, cluster, env));
+    WARDEN_ASSIGN_OR_RETURN(archive::Inspection found, InspectLocalArchive(*states, cluster, env));
     for (const std::string& fault : found.damaged_backups) env.progress.Note(fault);
     AddLoneBackups(states->reader(), found.intact_backups, found.coverage);
     return found.coverage;
@@ -107,9 +108,9 @@ Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster, Store
   return coverage;
 }
 
-VerifiedArchive VerifyThere(const config::ClusterConfig& cluster,
-                            const config::DestinationConfig& destination,
-                            const Files::Path& identity_file, const Env& env) {
+VerifiedArchive VerifyRemoteArchive(const config::ClusterConfig& cluster,
+                                    const config::DestinationConfig& destination,
+                                    const Files::Path& identity_file, const Env& env) {
   VerifiedArchive verified{.destination = destination.name};
   const config::BackupConfig& backup = *cluster.backup;
   const archive::ArchiveStore store(env.files, backup.directory);
@@ -117,9 +118,9 @@ VerifiedArchive VerifyThere(const config::ClusterConfig& cluster,
     WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(backup.manifest_key_file));
     offsite::Destination place(offsite::CopySourceOf(cluster), destination, env.files);
     WARDEN_RETURN_IF_ERROR(LookInTime(place, kReportAnswerTime, env));
-    const archive::ArchiveDestination there(store, backup.directory, destination, keys);
-    return there.Check(there.LoadState(), {.identity_file = identity_file},
-                       {.at = SteadyTime::max(), .stop = env.stop});
+    const archive::ArchiveDestination remote(store, backup.directory, destination, keys);
+    return remote.Check(remote.LoadState(), {.identity_file = identity_file},
+                        {.at = SteadyTime::max(), .stop = env.stop});
   };
   const Result<archive::CheckReport> report = check();
   if (!report.ok()) {
@@ -167,11 +168,11 @@ std::vector<VerifiedArchive> VerifyArchive(const config::ClusterConfig& cluster,
                                            const std::string& only,
                                            const Files::Path& identity_file, const Env& env) {
   const archive::ArchiveStore store(env.files, cluster.backup->directory);
-  if (const Status here = archive::CheckNewestChainIsLocal(*cluster.backup, env.files);
-      !here.ok()) {
+  if (const Status local = archive::CheckNewestChainIsLocal(*cluster.backup, env.files);
+      !local.ok()) {
     return {
         {.findings = {
-             here.message() +
+             local.message() +
              "; `restore plan --destination` reads it there, and the daemon begins a new chain"}}};
   }
   if (env.files.Stat(store.directory()).status().code() == Code::kNotFound) return {};
@@ -183,20 +184,20 @@ std::vector<VerifiedArchive> VerifyArchive(const config::ClusterConfig& cluster,
                         " is not checked: it is put_only; --destination " + destination.name +
                         " reads it");
     } else {
-      places.push_back(VerifyThere(cluster, destination, identity_file, env));
+      places.push_back(VerifyRemoteArchive(cluster, destination, identity_file, env));
     }
   }
-  // The repairs come first, so this tells what is left.
+  // The local check runs after the repairs, so it reports only the remaining damage.
   const auto states = ArchivedStates::Open({.cluster = cluster}, env);
-  const Result<archive::Inspection> here =
-      states.ok() ? InspectHere(**states, cluster, env) : states.error();
-  if (!here.ok()) {
-    places.front().findings = {"cannot be checked: " + here.error().message()};
+  const Result<archive::Inspection> local =
+      states.ok() ? InspectLocalArchive(**states, cluster, env) : states.error();
+  if (!local.ok()) {
+    places.front().findings = {"cannot be checked: " + local.error().message()};
     return places;
   }
   const archive::ArchiveListing& listing = (*states)->reader().listing();
-  places.front().checked = here->checked;
-  places.front().findings = archive::Summarize(listing, *here).holes;
+  places.front().checked = local->checked;
+  places.front().findings = archive::Summarize(listing, *local).holes;
   for (const archive::Chain& chain : listing.chains) {
     if (chain.quarantined.empty()) continue;
     places.front().findings.push_back("chain " + chain.id +

@@ -60,12 +60,12 @@ Result<std::unique_ptr<ArchivedStates>> ArchivedStates::OpenOnly(
 ArchivedStates::ArchivedStates(ArchiveAccess access, Env env)
     : access_(std::move(access)),
       env_(std::move(env)),
-      catalogue_(access_.cluster.backup->directory),
+      backup_dir_(access_.cluster.backup->directory),
       target_(offsite::CopySourceOf(access_.cluster)),
-      store_(env_.files, catalogue_) {
+      store_(env_.files, backup_dir_) {
   if (!access_.scratch.empty()) target_.directory = access_.scratch;
   access_.fetch.progress = &env_.progress;
-  summary_ = backup::SummaryCache::Of(env_.files, catalogue_);
+  summary_ = backup::SummaryCache::Of(env_.files, backup_dir_);
 }
 
 Result<std::unique_ptr<ArchivedStates>> ArchivedStates::Open(ArchiveAccess access, const Env& env) {
@@ -77,22 +77,22 @@ Result<std::unique_ptr<ArchivedStates>> ArchivedStates::Open(ArchiveAccess acces
 }
 
 Status LookInTime(offsite::Destination& destination, Seconds answer_time, const Env& env) {
-  constexpr Seconds kSilenceMax{3};
+  constexpr Seconds kWaitNoticeDelay{3};
   const WaitNotice notice(env.progress, "the destination " + destination.config().name,
-                          kSilenceMax);
-  Status looked = destination.Look(env.After(answer_time));
-  if (looked.code() != Code::kDeadlineExceeded) return looked;
-  return {looked.code(),
+                          kWaitNoticeDelay);
+  Status probed = destination.Look(env.After(answer_time));
+  if (probed.code() != Code::kDeadlineExceeded) return probed;
+  return {probed.code(),
           destination.config().remote + " did not respond within " + FormatDuration(answer_time)};
 }
 
-Status ArchivedStates::LookAtDestination() {
-  offsite::Destination there(offsite::CopySourceOf(access_.cluster), *destination_, env_.files);
-  WARDEN_RETURN_IF_ERROR(LookInTime(there, access_.answer_time, env_));
-  records_ = there.records();
-  WARDEN_ASSIGN_OR_RETURN(strangers_, there.FindStrangers());
+Status ArchivedStates::ProbeDestination() {
+  offsite::Destination remote(offsite::CopySourceOf(access_.cluster), *destination_, env_.files);
+  WARDEN_RETURN_IF_ERROR(LookInTime(remote, access_.answer_time, env_));
+  records_ = remote.records();
+  WARDEN_ASSIGN_OR_RETURN(foreign_clusters_, remote.FindStrangers());
   // The newest manifests can all be those of another cluster.
-  if (!strangers_.empty()) access_.search.reset();
+  if (!foreign_clusters_.empty()) access_.search.reset();
   return {};
 }
 
@@ -101,7 +101,7 @@ Status ArchivedStates::OpenRemote() {
   if (!access_.destination.empty()) {
     WARDEN_ASSIGN_OR_RETURN(
         destination_, ChooseDestination(access_.cluster, access_.destination, "--destination"));
-    WARDEN_RETURN_IF_ERROR(LookAtDestination());
+    WARDEN_RETURN_IF_ERROR(ProbeDestination());
     archive::RemoteOptions options{
         .destination = *destination_,
         .keys = keys_,
@@ -109,9 +109,9 @@ Status ArchivedStates::OpenRemote() {
         .scratch = access_.scratch.empty() ? store_.spool() : access_.scratch,
         .deadline = env_.After(kFetchTime),
         .lists_on_demand = access_.search.has_value(),
-        .strangers = strangers_};
+        .strangers = foreign_clusters_};
     if (access_.reads_catalogue || access_.uses_upload_records) {
-      auto records = archive::UploadDigests::Read(env_.files, catalogue_, destination_->name);
+      auto records = archive::UploadDigests::Read(env_.files, backup_dir_, destination_->name);
       // A failed local disk must not prevent a restore from the destination.
       if (records.ok()) {
         options.records = *std::move(records);
@@ -170,19 +170,19 @@ Status ArchivedStates::AddCopies(std::vector<backup::Manifest>& all) {
   is_partial_ = rebuilt.is_partial;
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr copies,
                           copies_->summary().Read(backup::Freshness::kNames));
-  all.reserve(all.size() + copies->backups.size());  // `here` refers to the ids
-  std::unordered_map<std::string_view, backup::Manifest*> here;
-  for (backup::Manifest& backup : all) here[backup.id] = &backup;
+  all.reserve(all.size() + copies->backups.size());  // `local` points into `all`
+  std::unordered_map<std::string_view, backup::Manifest*> local;
+  for (backup::Manifest& backup : all) local[backup.id] = &backup;
   std::vector<std::pair<backup::Manifest*, const backup::Brief*>> replaced;
   for (const backup::Brief& copy : copies->backups) {
-    const auto own = here.find(copy.id);
-    if (strangers_.contains(copy.cluster_id)) continue;
-    if (own == here.end() && MayBeOfBranch(*reader_, copy)) {
+    const auto own = local.find(copy.id);
+    if (foreign_clusters_.contains(copy.cluster_id)) continue;
+    if (own == local.end() && MayBeOfBranch(*reader_, copy)) {
       branch_copies_.push_back(copy.id);
       continue;
     }
-    if (own == here.end()) records_.ApplyMarks(all.emplace_back(copy.Expand()));
-    if (own == here.end()) continue;
+    if (own == local.end()) records_.ApplyMarks(all.emplace_back(copy.Expand()));
+    if (own == local.end()) continue;
     // The copy of a backup that a drill has found damaged may be good.
     if (own->second->failed_drill()) replaced.emplace_back(own->second, &copy);
   }
@@ -195,20 +195,20 @@ Result<const std::vector<backup::Manifest>*> ArchivedStates::Backups() {
   if (backups_) return &*backups_;
   std::vector<backup::Manifest> all;
   if (access_.reads_catalogue) {
-    WARDEN_ASSIGN_OR_RETURN(const auto here, IfPresent(summary_->Read(backup::Freshness::kNames)));
-    if (here) all = (*here)->Expand(CountsAsLocal);
+    WARDEN_ASSIGN_OR_RETURN(const auto local, IfPresent(summary_->Read(backup::Freshness::kNames)));
+    if (local) all = (*local)->Expand(CountsAsLocal);
   }
   if (destination_ != nullptr) WARDEN_RETURN_IF_ERROR(AddCopies(all));
   const WallTime now = env_.clock.Now();
   const backup::Manifest* latest = archive::FindLatestBase(all, now);
-  const bool is_in_doubt = latest == nullptr || latest->IsFromFuture(now) || !complaints_.empty();
-  if (!is_partial_ || !is_in_doubt) return &backups_.emplace(std::move(all));
+  const bool is_uncertain = latest == nullptr || latest->IsFromFuture(now) || !complaints_.empty();
+  if (!is_partial_ || !is_uncertain) return &backups_.emplace(std::move(all));
   access_.search.reset();
   return Backups();
 }
 
 backup::Manifest ArchivedStates::Complete(const backup::Manifest& backup) const {
-  const Files::Path& directory = backup.stored && copies_ ? copies_->directory() : catalogue_;
+  const Files::Path& directory = backup.stored && copies_ ? copies_->directory() : backup_dir_;
   return backup::Complete(env_.files, directory, backup)
       .IgnoreError("OpenBase reports it if the backup is used")
       .value_or(backup);
@@ -218,10 +218,10 @@ Result<archive::Base> ArchivedStates::OpenBase(const backup::Manifest& backup) {
   if (access_.known_base && access_.known_base->manifest.id == backup.id)
     return *access_.known_base;
   if (!backup.stored) {
-    Result<archive::Base> here = OpenListedBase(access_, backup, keys_, env_);
-    const Code code = here.status().code();
+    Result<archive::Base> local = OpenListedBase(access_, backup, keys_, env_);
+    const Code code = local.status().code();
     const bool may_fetch = code == Code::kDataLoss || code == Code::kUnauthenticated;
-    if (destination_ == nullptr || !may_fetch) return here;
+    if (destination_ == nullptr || !may_fetch) return local;
   }
   const auto known = fetched_.find(backup.id);
   return known != fetched_.end() ? known->second : FetchBase(backup);
@@ -239,7 +239,7 @@ Result<archive::Base> ArchivedStates::FetchBase(const backup::Manifest& backup) 
   if (fetched.status().code() == Code::kNotFound) return fetched.error().WithCode(Code::kDataLoss);
   WARDEN_RETURN_IF_ERROR(fetched.status());
   if (!access_.scratch.empty() && access_.reads_catalogue) {
-    WARDEN_RETURN_IF_ERROR(CompareWithCatalogue(files, catalogue_, destination_->name, *fetched));
+    WARDEN_RETURN_IF_ERROR(CompareWithCatalogue(files, backup_dir_, destination_->name, *fetched));
   }
   env_.progress.Note("fetched backup " + backup.id + " from " + destination_->name);
   WARDEN_ASSIGN_OR_RETURN(archive::Base base,
@@ -249,14 +249,14 @@ Result<archive::Base> ArchivedStates::FetchBase(const backup::Manifest& backup) 
 }
 
 Files::Path ArchivedStates::DirectoryOf(const archive::Base& base) const {
-  return fetched_.contains(base.manifest.id) ? target_.directory : catalogue_;
+  return fetched_.contains(base.manifest.id) ? target_.directory : backup_dir_;
 }
 
 bool ArchivedStates::NeedsAllCopies(const archive::Moment& moment,
                                     const Result<archive::FoundMoment>& found) const {
   if (!is_partial_) return false;
   if (!found.ok()) return archive::IsFaultOfFile(found.error());
-  // After a restore, the cluster can have had a revision twice.
+  // After a restore, the same revision can occur in two timelines.
   const archive::Era era = reader_->EraOf(found->base.manifest);
   return moment.revision &&
          std::ranges::any_of(reader_->listing().chains, [&](const archive::Chain& chain) {
@@ -297,8 +297,8 @@ Result<backup::Manifest> ArchivedStates::Publish(const archive::FoundMoment& fou
       .meter = env_.progress.Measure("snapshot"),
       .verified = access_.fetch.verified.get()};
   return preview == nullptr
-             ? archive::AssembleBackup(catalogue_, *reader_, found, context)
-             : archive::PreviewBackup(catalogue_, *reader_, found, *preview, context);
+             ? archive::AssembleBackup(backup_dir_, *reader_, found, context)
+             : archive::PreviewBackup(backup_dir_, *reader_, found, *preview, context);
 }
 
 Result<ScratchFile> ArchivedStates::WriteScratch(const archive::FoundMoment& found,

@@ -1,4 +1,5 @@
-// The states of the continuous archive, in the backup directory and at a destination.
+// Finds and materializes states of the continuous archive, in the backup directory and at a
+// destination.
 #pragma once
 
 #include <cstdint>
@@ -28,26 +29,26 @@ struct ArchiveAccess {
   const config::ClusterConfig& cluster;
   std::string destination = {};  // may be empty
   offsite::FetchOptions fetch = {};
-  // Copies are fetched into this directory instead of the catalogue; empty: into the catalogue.
+  // Where fetched copies are stored. If empty, they go into the backup directory.
   Files::Path scratch = {};
-  bool reads_catalogue = true;  // otherwise only the destination is read, as by a new machine
-  // The only state that is wanted, so that less is read at the destination; nullopt: any state.
+  bool reads_catalogue = true;  // if false, only the destination is read, as on a new host
+  // If set, only this state is needed, so less is read from the destination.
   std::optional<offsite::CopySearch> search = {};
-  Seconds answer_time{120};          // for the first answer of the destination
-  bool uses_upload_records = false;  // also without the catalogue; they can show damage
+  Seconds answer_time{120};          // for the destination's first response
+  bool uses_upload_records = false;  // use them to detect damage even without reads_backup_dir
   std::shared_ptr<const archive::Base> known_base = {};  // see Request::known_base
 };
 
-// A command that only reports waits so long for the first answer of a destination.
+// How long a command that only reports waits for a destination's first response.
 inline constexpr Seconds kReportAnswerTime{20};
-// As Destination::Look, and tells the user after some seconds that it waits.
+// Calls Destination::Look with a timeout, and tells the user if it takes more than a few seconds.
 Status LookInTime(offsite::Destination& destination, Seconds answer_time, const Env& env);
 
-// For one thread. The cluster and the environment outlive it.
+// Not thread-safe. The cluster and the environment must outlive it.
 class ArchivedStates {
  public:
   static Result<std::unique_ptr<ArchivedStates>> Open(ArchiveAccess access, const Env& env);
-  // Reads only the destination, as a new machine would, and fetches into a temporary directory.
+  // Reads only the destination, as a new host would, and fetches into a temporary directory.
   static Result<std::unique_ptr<ArchivedStates>> OpenOnly(const config::ClusterConfig& cluster,
                                                           const std::string& destination,
                                                           const offsite::FetchOptions& fetch,
@@ -58,18 +59,18 @@ class ArchivedStates {
   bool empty() const { return reader_->listing().chains.empty(); }
   // Why copies at the destination were not used.
   const std::vector<std::string>& complaints() const { return complaints_; }
-  // Lists the catalogue and the destination, the newest first; most manifests are abridged. Only
-  // the first call asks there. The result is valid until Find.
+  // Lists the local and remote backups, newest first. Most manifests are abridged. Only the first
+  // call contacts the destination. Find invalidates the result.
   Result<const std::vector<backup::Manifest>*> Backups();
 
   // The whole manifest for an abridged one, if it can be read.
   backup::Manifest Complete(const backup::Manifest& backup) const;
 
-  // As archive::OpenBase. Fetches the backup if it is missing or damaged here.
+  // Like archive::OpenBase, but fetches the backup if the local file is missing or damaged.
   Result<archive::Base> OpenBase(const backup::Manifest& backup);
   // The directory that has the file of a base that was opened.
   Files::Path DirectoryOf(const archive::Base& base) const;
-  // As archive::FindMoment.
+  // Calls archive::FindMoment with these backups and this archive.
   Result<archive::FoundMoment> Find(const archive::Moment& moment,
                                     const std::vector<archive::KnownState>& elsewhere = {});
 
@@ -77,11 +78,11 @@ class ArchivedStates {
   Result<backup::Manifest> Publish(const archive::FoundMoment& found,
                                    std::optional<std::uint64_t> quota_bytes,
                                    ScratchFile* preview = nullptr) const;
-  // Writes a replayed state, or only its changes after the base, into a file that vanishes with the
-  // result.
+  // Writes a replayed state, or only its changes after the base, into a file that is deleted with
+  // the result.
   Result<ScratchFile> WriteScratch(const archive::FoundMoment& found, bool only_changes) const;
 
-  // The risks that other clusters at the destination mean for a state of this cluster.
+  // Returns warnings about other clusters and clones that have written to the destination.
   Findings RemarkOnOthers(std::uint64_t cluster_id) const;
   // As ListSuccessors. Call Backups first.
   std::vector<std::uint64_t> SuccessorsOf(std::uint64_t cluster_id, WallTime end) const;
@@ -92,7 +93,7 @@ class ArchivedStates {
   Result<std::map<std::string, std::int64_t>> ListNewerValues(const archive::Base& base);
 
  private:
-  Status LookAtDestination();
+  Status ProbeDestination();
   Status OpenRemote();
   Status OpenReader();
   // Repeats `attempt` until it has needed no further folder of the destination.
@@ -104,24 +105,24 @@ class ArchivedStates {
                       const Result<archive::FoundMoment>& found) const;
   Result<archive::Base> FetchBase(const backup::Manifest& backup);
 
-  std::unique_ptr<TemporaryDirectory> scratch_;  // only of OpenOnly
+  std::unique_ptr<TemporaryDirectory> scratch_;  // set only by OpenOnly
   ArchiveAccess access_;
   const Env env_;
-  const Files::Path catalogue_;
+  const Files::Path backup_dir_;
   offsite::CopySource target_;  // where copies are fetched to
   const archive::ArchiveStore store_;
   const config::DestinationConfig* destination_ = nullptr;
   DigestKeys keys_;
   offsite::DestinationRecords records_;
-  offsite::ClusterIds strangers_;
+  offsite::ClusterIds foreign_clusters_;
   std::unique_ptr<archive::RemoteArchive> remote_;
   std::optional<archive::ArchiveReader> reader_;
   std::optional<std::vector<backup::Manifest>> backups_;
   std::vector<std::string> complaints_;
-  std::vector<std::string> branch_copies_;  // the ids of the copies that are left out for this
+  std::vector<std::string> branch_copies_;  // IDs of copies that may come from a clone
   std::map<std::string, archive::Base> fetched_;
   bool is_partial_ = false;  // `backups_` lacks some copies
-  // They keep the summaries in memory between the steps.
+  // These two keep the summaries cached between calls.
   std::shared_ptr<backup::SummaryCache> summary_;
   std::optional<offsite::DestinationStore> copies_;
 };

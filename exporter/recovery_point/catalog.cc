@@ -159,11 +159,12 @@ const backup::Manifest* Catalog::FindLatestOffsite(WallTime now) const {
     if (local == nullptr) return &backup;
     // A clone uploads with the same cluster ID and key, so a foreign copy never replaces the local
     // backups unasked. Nor does the copy of a damaged backup, because fetching it overwrites files.
-    const bool is_damaged_here = Exists(files_, config_.directory / backup::ManifestName(backup.id))
-                                     .IgnoreError("an unreadable manifest is damaged")
-                                     .value_or(true) &&
-                                 !backup::IsOffloaded(files_, config_.directory, backup.id);
-    if (!copy.is_same_history || is_damaged_here || backup.is_assembled()) continue;
+    const bool is_damaged_locally =
+        Exists(files_, config_.directory / backup::ManifestName(backup.id))
+            .IgnoreError("an unreadable manifest is damaged")
+            .value_or(true) &&
+        !backup::IsOffloaded(files_, config_.directory, backup.id);
+    if (!copy.is_same_history || is_damaged_locally || backup.is_assembled()) continue;
     return &backup;
   }
   return nullptr;

@@ -37,7 +37,7 @@ class Catalog {
 
   // The restorable copies of the backups that have no local file.
   std::vector<backup::Manifest> ListOffsiteOnly() const;
-  // The same as states, but only from the destinations that are not in `except`.
+  // Like ListOffsiteOnly, but returns states, and skips the destinations in `except`.
   std::vector<archive::KnownState> ListOffsiteStates(const std::set<std::string>& except) const;
 
   // All destinations. Those with a known copy of the backup come first. `name` can be an ID, a part

@@ -13,9 +13,9 @@
 namespace warden::recovery_point {
 namespace {
 
-constexpr Seconds kAskingTime{60};
+constexpr Seconds kLookupTimeout{60};
 
-// Returns the copy of a backup whose manifest is here. With the index, this needs no listing.
+// Returns the copy of a backup that has a local manifest. With the index, this needs no listing.
 Result<offsite::FoundCopy> FindRecordedCopy(const Files::Path& directory, const std::string& id,
                                             const config::DestinationConfig& destination,
                                             const Env& env) {
@@ -24,7 +24,7 @@ Result<offsite::FoundCopy> FindRecordedCopy(const Files::Path& directory, const 
   const auto text =
       env.files.ReadAll(store.directory() / backup::ManifestName(id), backup::kManifestBytesMax);
   if (record.ok() && text.ok()) return offsite::FoundCopy{.manifest = *record, .text = *text};
-  return offsite::AskForCopy(destination, id, env.After(kAskingTime));
+  return offsite::AskForCopy(destination, id, env.After(kLookupTimeout));
 }
 
 Result<offsite::FoundCopy> ChooseCopy(const config::DestinationConfig& destination,
@@ -33,9 +33,9 @@ Result<offsite::FoundCopy> ChooseCopy(const config::DestinationConfig& destinati
   const offsite::CopySource source = offsite::CopySourceOf(request.cluster);
   if (request.name == kLatest) {
     return offsite::AskForNewest(source, destination, request.fetch.unproven, env.files,
-                                 env.After(kAskingTime), refused);
+                                 env.After(kLookupTimeout), refused);
   }
-  return offsite::AskForCopy(destination, request.name, env.After(kAskingTime));
+  return offsite::AskForCopy(destination, request.name, env.After(kLookupTimeout));
 }
 
 // The local manifest authenticates the copy, so the scratch directory needs it too.

@@ -19,7 +19,7 @@ std::string ListClaims(std::vector<std::string> names) {
          (count > kNamesMax ? " and " + std::to_string(count - kNamesMax) + " more" : "");
 }
 
-// Adds to the key of a leader the node that it names, and the node that the cluster names now.
+// Formats the key. For a Patroni leader key, adds the old and the current leader.
 std::string NameClaim(const mvcc::Claim& claim, const std::optional<etcd::KeyEntry>& now) {
   constexpr std::size_t kNameBytesMax = 64;
   std::string key = mvcc::PrintableKey(claim.key);
@@ -63,7 +63,8 @@ LeaderDecision DecideOnLeaders(const std::vector<mvcc::Claim>& claims, LeaderPol
       if (page.ok() && !page->entries.empty()) now = page->entries.front();
       if (!page.ok()) current = nullptr;
     }
-    // Another cluster can have nodes of the same names, but hardly the same revision.
+    // Another cluster can have nodes with the same names, but is unlikely to have the same
+    // revision.
     const bool is_unchanged = policy == LeaderPolicy::kKeepUnchanged && now &&
                               now->value == claim.value && now->mod_revision == claim.mod_revision;
     if (claim.kind == mvcc::Claim::Kind::kLock) {

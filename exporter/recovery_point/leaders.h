@@ -1,16 +1,17 @@
-// Decides which locks and keys of leaders (mvcc/claims.h) come back when a state is restored.
+// Decides which locks and leader keys (mvcc/claims.h) are included in a restore.
 //
-// Patroni obeys its keys. The node that `leader` or `failover` names promotes its PostgreSQL
-// without a comparison, and `sync` excludes all other nodes from the election. So these keys are
-// left out unless the cluster still has them. Without them, the nodes ask each other for their
-// positions, and a running primary wins. They need `members/` for this, so these keys stay. Old
-// values of `status` and `history` are lower limits for a candidate, and stay too.
+// Patroni trusts its keys. The node specified in `leader` or `failover` promotes its PostgreSQL
+// without comparing WAL positions, and `sync` excludes all other nodes from the election. So these
+// keys are left out unless the cluster still has them. Without them, the nodes compare positions,
+// and a running primary wins. They need `members/` for this, so those keys are kept. Old values of
+// `status` and `history` are lower bounds for a candidate, and are kept too.
 //
-// The locks of etcd's package concurrency always come back, because leaving one out would let two
-// holders act at once: a holder watches only its lease, and the next client would get the lock
-// immediately. An old key appoints no holder. It blocks the other clients until its lease ends,
-// and in this time a later holder notices that its own lease is gone. A client whose lease outlives
-// the restore notices nothing in either case, so a warning asks for a restart of the clients.
+// Locks from etcd's concurrency package are always restored, because omitting one would allow two
+// concurrent holders: a holder watches only its lease, and the next client would get the lock
+// immediately. A stale lock key makes nobody a holder. It blocks other clients until its lease
+// expires, and by then a later holder has noticed that its own lease is gone. A client whose lease
+// survives the restore notices nothing in either case, so a warning asks for a restart of the
+// clients.
 #pragma once
 
 #include <optional>
@@ -27,8 +28,9 @@
 namespace warden::recovery_point {
 
 enum class LeaderPolicy {
-  // A plan in a file can run after any number of failovers, and its runs cannot ask again: the
-  // cluster is stopped then, and all members need the same bytes. Evidence only improves the text.
+  // For a saved plan, which can run after any number of failovers. Its runs cannot check again,
+  // because the cluster is stopped and all members need identical data. The live keys only improve
+  // the warning.
   kLeaveOut,
   // The caller stops the cluster itself, and calls ConfirmLeaders just before.
   kKeepUnchanged,
@@ -38,12 +40,12 @@ enum class LeaderPolicy {
 
 struct LeaderDecision {
   std::vector<std::string> left_out = {};  // The keys are sorted.
-  std::vector<mvcc::Claim> kept = {};      // These keys of Patroni are unchanged.
+  std::vector<mvcc::Claim> kept = {};      // Patroni keys that are unchanged.
   Findings remarks = {};
 };
 
-// Compares the claims with what a quorum of the cluster has now. `current` may be null. A claim
-// that was not read until the deadline, or after the first failure, counts as changed.
+// Compares the claims with the cluster's current keys, using quorum reads. `current` may be null. A
+// claim counts as changed if the deadline or an earlier failure prevents reading it.
 LeaderDecision DecideOnLeaders(const std::vector<mvcc::Claim>& claims, LeaderPolicy policy,
                                etcd::Edits* current, const Deadline& deadline);
 // Does the same within three seconds. Without claims, it does not connect to the cluster.

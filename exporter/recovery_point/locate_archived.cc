@@ -80,7 +80,7 @@ Status UseReplayed(const Request& request, const ArchivedStates& states,
   return {};
 }
 
-// Whether a newest state may end at a hole.
+// Whether the newest state is acceptable if missing or damaged revisions follow it.
 enum class AtHole { kAccept, kRefuse };
 
 Result<bool> LocateAt(const Request& request, const std::string& destination, AtHole at_hole,
@@ -98,7 +98,7 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
                        .scratch = found.scratch ? found.scratch->path() : "",
                        .search = offsite::CopySearch{wanted.revision, wanted.time},
                        .known_base = request.known_base};
-  // The newest local state is waiting as a fallback.
+  // Use a short timeout, because the newest local state is available as a fallback.
   if (request.destination.empty() && !request.target.given()) {
     access.answer_time = kReportAnswerTime;
   }
@@ -123,13 +123,15 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
     return true;
   }
   const Result<archive::FoundMoment> moment = states.Find(wanted, found.elsewhere);
-  // Files of an archive that was switched off do not hide the times of the backups.
+  // If the archive is disabled, its leftover files must not prevent resolving a time from the
+  // backups.
   if (!is_configured && moment.status().code() == Code::kNotFound) return false;
   if (!moment.ok()) {
     // Find may have read more manifests.
     if (const auto all = states.Backups(); all.ok() && request.target.given()) {
-      const std::vector<archive::KnownState> here = archive::ListStates(states.reader(), **all);
-      found.elsewhere.insert(found.elsewhere.end(), here.begin(), here.end());
+      const std::vector<archive::KnownState> known_states =
+          archive::ListStates(states.reader(), **all);
+      found.elsewhere.insert(found.elsewhere.end(), known_states.begin(), known_states.end());
     }
     return moment.error();
   }
@@ -179,9 +181,9 @@ Result<bool> LocateArchived(const Request& request, const Env& env, Location& fo
   if (!request.destination.empty() || request.cluster->backup->destinations.empty()) {
     return LocateAt(request, request.destination, AtHole::kAccept, env, found);
   }
-  const Status is_here = archive::CheckNewestChainIsLocal(*request.cluster->backup, env.files);
+  const Status is_local = archive::CheckNewestChainIsLocal(*request.cluster->backup, env.files);
   Result<bool> located =
-      is_here.ok() ? LocateAt(request, "", AtHole::kRefuse, env, found) : Result<bool>(is_here);
+      is_local.ok() ? LocateAt(request, "", AtHole::kRefuse, env, found) : Result<bool>(is_local);
   if (located.status().code() != Code::kDataLoss) return located;
   Status failure = located.error();
   std::set<std::string> causes = {failure.cause()};
@@ -195,7 +197,7 @@ Result<bool> LocateArchived(const Request& request, const Env& env, Location& fo
                                             each.name, fetched.error().cause()));
     if (!fetched.error().remedy().empty()) failure = failure.WithRemedy(fetched.error().remedy());
   }
-  if (request.target.given() && is_here.ok()) return failure;
+  if (request.target.given() && is_local.ok()) return failure;
   located = LocateAt(request, "", AtHole::kAccept, env, found);
   if (!located.ok()) return failure;
   found.remarks.push_back(

@@ -14,8 +14,8 @@ Result<bool> LocateArchived(const Request& request, const Env& env, Location& fo
 // later changes.
 Status RelateToArchive(const Request& request, const Env& env, Location& found);
 
-// Makes a backup of the target in the catalogue, unless a backup has exactly this state. Notes the
-// remarks about the state.
+// Stores the target state as a backup in the backup directory, unless a backup already has exactly
+// this state. Reports any warnings about the state.
 Result<backup::Manifest> Assemble(Request request, const Env& env);
 
 }  // namespace warden::recovery_point

@@ -30,7 +30,7 @@ Status CheckCanList(Files& files, const Files::Path& directory, const ActAsOwner
               "accepts a snapshot file"};
 }
 
-// A damaged manifest counts, too, so that a part never names another backup in its place.
+// Damaged manifests count too, so that a partial ID never resolves to another backup instead.
 Result<std::string> CompleteIdIn(Files& files, const Files::Path& directory,
                                  const std::string& name) {
   if (!backup::IsIdPart(name)) return name;

@@ -1,4 +1,4 @@
-// Finds a backup in a catalogue, a copy among the known copies, and the manifest of a file.
+// Looks up local backups, known off-site copies, and the manifests of snapshot files.
 #pragma once
 
 #include <optional>
@@ -18,13 +18,13 @@ namespace warden::recovery_point {
 
 inline constexpr std::string_view kLatest = "latest";
 
-// Whether the text is "latest", the id of a backup, or a part of an id that is no name of a file.
+// Whether the text is "latest", a backup ID, or a partial ID that is not also an existing file.
 bool NamesBackup(std::string_view name);
 // For arguments that cannot be files. Fails with kInvalidArgument.
 Status CheckNamesBackup(const std::string& name);
 
-// Gives the process the rights of the catalogue's owner while the result lives. kPermissionDenied
-// explains what to do if root cannot list the catalogue with these rights.
+// Switches to the privileges of the backup directory's owner for the lifetime of the result.
+// Returns kPermissionDenied, with advice, if the directory cannot be used with those privileges.
 Result<ActAsOwner> EnterCatalogue(Files& files, const Files::Path& directory);
 
 // Returns the backup with that id, or nullptr. For "latest", applies backup::FindLatest to the
@@ -40,8 +40,8 @@ Result<backup::Manifest> FindBackup(Files& files, const Files::Path& directory,
 Result<backup::Manifest> FindBackupAndWarn(const Files::Path& directory, const std::string& name,
                                            const Env& env);
 
-// Returns the manifest of a snapshot file in a catalogue or among copies ("<id>.db.zst"), and
-// nullopt for other files. Fails if the manifest cannot be read.
+// Returns the manifest of a snapshot file in a backup directory or among copies ("<id>.db.zst"),
+// and nullopt for other files. Fails if the manifest cannot be read.
 Result<std::optional<backup::Manifest>> FindManifestOf(Files& files, const Files::Path& path);
 
 // Loads the timeline of the cluster of a backup. `directory` has the backups; if it is empty, the
@@ -59,11 +59,11 @@ Result<const config::DestinationConfig*> ChooseDestination(const config::Cluster
                                                            const std::string& label);
 // The cluster must have a backup section.
 
-// For a copy that is not fetched into the catalogue. kDataLoss: the catalogue, or its record of the
-// copy, has another snapshot with this id. kFailedPrecondition: it has the backup in quarantine.
+// Checks a copy that is not fetched into the backup directory against the local records. kDataLoss:
+// they have another snapshot with this ID. kFailedPrecondition: the backup is quarantined.
 Status CompareWithCatalogue(Files& files, const Files::Path& directory,
                             const std::string& destination, const backup::Manifest& copy);
-// Returns the id of the copy that "latest" means, by the records of this machine.
+// Returns the ID of the copy that "latest" means, according to this host's records.
 Result<std::string> FindLatestCopy(Files& files, const Files::Path& directory,
                                    const std::string& destination, WallTime now);
 

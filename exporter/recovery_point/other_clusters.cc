@@ -14,8 +14,8 @@
 namespace warden::recovery_point {
 namespace {
 
-bool HaveWorkedTogether(std::uint64_t one, std::uint64_t other,
-                        const std::vector<archive::Chain>& chains) {
+bool RanConcurrently(std::uint64_t one, std::uint64_t other,
+                     const std::vector<archive::Chain>& chains) {
   return std::ranges::any_of(chains, [&](const archive::Chain& left) {
     return left.cluster_id == one && std::ranges::any_of(chains, [&](const archive::Chain& right) {
              return right.cluster_id == other &&
@@ -55,10 +55,10 @@ Findings RemarkOnOtherClusters(std::uint64_t chosen, const offsite::DestinationR
   for (const auto& [id, newest] : others) {
     const bool is_related = relatives.contains(id);
     if (id == chosen || id == 0) continue;
-    // A rehearsal on another machine is a restore too, but the original cluster outlives it.
+    // A test restore on another host is related too, but the original cluster outlives it.
     const mvcc::Lifetime other = LifetimeOf(id, copies, chains);
     const bool has_outlived = mvcc::RanBeforeAndAfter(other, LifetimeOf(chosen, copies, chains));
-    if (is_related && !has_outlived && !HaveWorkedTogether(chosen, id, chains)) continue;
+    if (is_related && !has_outlived && !RanConcurrently(chosen, id, chains)) continue;
     const std::string when = has_outlived ? ", which ran before and after it; --at-time " +
                                                 FormatTime(other.to) + " gives its last state"
                                           : ", which ran at the same time";

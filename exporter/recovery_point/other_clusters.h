@@ -1,4 +1,4 @@
-// Names the other data at a destination, next to the state that was chosen there.
+// Warns when a destination also holds data from other clusters or from clones.
 #pragma once
 
 #include <cstdint>
@@ -11,15 +11,14 @@
 
 namespace warden::recovery_point {
 
-// Returns a risk for each cluster that is not known to be a restore or an origin of the chosen
-// cluster, and for each such cluster that has worked at the same time, or before and after it.
-// Pure.
+// Returns a warning for each cluster that is not related to the chosen one by a restore, and for
+// each related cluster that ran concurrently with it, or both before and after it. Does no I/O.
 Findings RemarkOnOtherClusters(std::uint64_t chosen, const offsite::DestinationRecords& records,
                                const std::vector<backup::Manifest>& copies,
                                const std::vector<archive::Chain>& chains);
 
-// The restored clusters that replaced a timeline which ended at `end`. A rehearsal that ran
-// alongside it did not replace it. Pure.
+// Returns the restored clusters that replaced a timeline which ended at `end`. A test restore that
+// ran alongside it does not count. Does no I/O.
 std::vector<std::uint64_t> ListSuccessors(std::uint64_t cluster_id, WallTime end,
                                           const offsite::DestinationRecords& records,
                                           const std::vector<backup::Manifest>& copies,
@@ -28,9 +27,9 @@ std::vector<std::uint64_t> ListSuccessors(std::uint64_t cluster_id, WallTime end
 // Returns a risk if the directory of a copy has an archive with later changes. Reads only names.
 Findings RemarkOnArchiveBeside(Files& files, const Files::Path& file, const backup::Manifest& copy);
 
-// Whether a copy may have the history of a branch (archive/branches.h).
+// Whether a copy may come from a clone (archive/branches.h).
 bool MayBeOfBranch(const archive::ArchiveReader& archive, const backup::Brief& copy);
-// `copies` are the ids of such copies, the newest first.
+// `copies` are the IDs of the copies that may come from this clone, newest first.
 Finding RemarkOnBranch(const archive::CloneBranch& branch, const std::vector<std::string>& copies);
 
 }  // namespace warden::recovery_point

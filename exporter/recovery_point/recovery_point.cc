@@ -69,8 +69,7 @@ Result<backup::Manifest> FetchCopy(const Request& request, const Env& env, Locat
   return fetched;
 }
 
-// Returns the manifest of the backup, which is in the catalogue or the scratch directory
-// afterwards.
+// Returns the backup's manifest, after fetching the backup if the request specifies a destination.
 Result<backup::Manifest> ProvideBackup(const Request& request, const Env& env, Location& found) {
   if (!request.destination.empty()) return FetchCopy(request, env, found);
   if (!request.is_for_restore) return FindBackupAndWarn(found.catalogue, request.source, env);
@@ -80,8 +79,9 @@ Result<backup::Manifest> ProvideBackup(const Request& request, const Env& env, L
   return found.WithRemedy(manifest.error());
 }
 
-// The daemon needs some seconds to store up to which time the archive is complete.
-Result<bool> LocateArchivedPatiently(const Request& request, const Env& env, Location& found) {
+// Retries for a very recent time, because the daemon takes a few seconds to record how far the
+// archive is complete.
+Result<bool> LocateArchivedWithRetries(const Request& request, const Env& env, Location& found) {
   constexpr int kSecondsMax = 10;
   const Result<archive::Moment> wanted = request.target.Parse();
   for (int tries = 1;; ++tries) {
@@ -99,7 +99,7 @@ Result<bool> LocateArchivedPatiently(const Request& request, const Env& env, Loc
 
 Status LocateState(const Request& request, const Env& env, Location& found) {
   if (found.is_latest) {
-    const Result<bool> is_archived = LocateArchivedPatiently(request, env, found);
+    const Result<bool> is_archived = LocateArchivedWithRetries(request, env, found);
     if (!is_archived.ok() && !request.target.given()) {
       return is_archived.error().AndRemedy(
           {"to use a backup without the archive, specify its ID from ", {"backup list"}});
@@ -169,7 +169,7 @@ Status LocateFile(const Request& request, const Env& env, Location& found) {
         "the snapshot cannot be compared with its manifest, because the manifest cannot be read: " +
         manifest.error().message());
   }
-  // The directory of a copy has manifests, but is not a catalogue.
+  // A directory of copies has manifests, but is not a backup directory.
   const bool is_in_catalogue = found.manifest && !found.manifest->stored;
   if (found.catalogue.empty() && is_in_catalogue) found.catalogue = found.path.parent_path();
   if (found.manifest && !is_in_catalogue && request.is_for_restore)
@@ -231,7 +231,7 @@ Result<std::int64_t> NewestRevisionOf(const mvcc::KeySpace& keys) {
   return newest;
 }
 
-// The trailer proves the database, and the manifest proves the trailer.
+// The trailer's checksum covers the database, and the manifest authenticates the trailer.
 Status CompareTrailer(Files& files, const Location& found) {
   if (!found.is_backup || found.assembled || found.manifest->database_sha256.empty()) return {};
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file,

@@ -1,5 +1,5 @@
-// Answers "which state?" for the commands that restore or read one: a file, a backup of the
-// catalogue, a copy at a destination, or a state that is assembled from the continuous archive.
+// Opens the state that a command restores or reads: a file, a local backup, a copy at a
+// destination, or a state that is assembled from the continuous archive.
 #pragma once
 
 #include <cstdint>
@@ -41,11 +41,11 @@ struct Request {
   // "latest" without a target is the newest backup and not the end of the archive, which lacks
   // deleted keys.
   bool prefers_backup = false;
-  // The caller is a restore. Only then a fetched or assembled state becomes a backup. Errors about
-  // a backup suggest its copies, and newer backups that "latest" passes over are left to the plan
-  // instead of being noted as warnings.
+  // The caller is a restore. Only then is a fetched or assembled state stored as a backup. Errors
+  // about a backup suggest its copies, and warnings about newer backups that "latest" skips are
+  // left to the plan.
   bool is_for_restore = false;
-  // With is_for_restore: the same checks and remarks, but nothing is written into the catalogue.
+  // With is_for_restore: run the same checks, but write nothing to the backup directory.
   bool is_preview = false;
   // Also open the records of the snapshot, in RecoveryPoint::snapshot.
   bool opens_keys = false;
@@ -64,31 +64,31 @@ struct Request {
 struct Location {
   Files::Path path;
   std::optional<backup::Manifest> manifest = {};
-  Files::Path catalogue = {};  // empty: none is known
+  Files::Path catalogue = {};  // empty if unknown
   Files::Path manifest_key_file = {};
-  backup::Lineage lineage = {};  // of the catalogue; empty for a file, and if it is unreadable
-  // While this object lives, root does nothing in the catalogue that its owner could not do. It is
-  // null with Request::opens_keys, because the file is open then.
+  backup::Lineage lineage = {};  // of `backup_dir`; empty for a file, or if unreadable
+  // While this is set, root has only the privileges of the backup directory's owner. It is null
+  // with Request::opens_keys, because the file is already open.
   std::shared_ptr<ActAsOwner> acting = {};
   bool is_backup = false;  // the source is an id or "latest"
   bool is_latest = false;
   bool has_destinations = false;
   std::vector<std::string> fetch_flags = {};  // what `backup fetch` needs besides the ID
-  std::string destination = {};  // that the search has chosen, if the request names none
+  std::string destination = {};               // chosen by the search, if the request has none
   // The backups that only destinations have, and the states outside the location being searched.
   std::vector<backup::Manifest> copies = {};
   std::vector<archive::KnownState> elsewhere = {};
   std::string refused = {};  // why newer copies at the destination were not used; may be empty
 
-  // The state that is only read. The manifest is then that of its base; in a preview, it is the
-  // manifest that the restore would store.
+  // The temporary file of an assembled state that is not stored as a backup. `manifest` is then
+  // the base's or, in a preview, the one that the restore would store.
   std::shared_ptr<ScratchFile> assembled = {};
   // With Request::reads_base: the verified backup on which the archive has built the state at
   // `revision`; may be null. `assembled` then has only the changes after it, or is null.
   std::shared_ptr<const archive::OpenSnapshot> base = {};
   std::int64_t revision = 0;
-  std::shared_ptr<TemporaryDirectory> scratch = {};  // has the copies that are only read
-  std::string name = {};                             // of the state, for messages
+  std::shared_ptr<TemporaryDirectory> scratch = {};  // holds copies that are not kept
+  std::string name = {};                             // describes the state in messages
   // The target within the snapshot; nullopt: the target of the request.
   std::optional<RecoveryTarget> target = {};
   Status unwritten = {};  // why "latest" is a backup, although the archive has a newer state
@@ -96,14 +96,14 @@ struct Location {
   std::vector<backup::RevisionMark> seen = {};  // the newest revisions in the archive
   // With Request::prefers_backup: see ArchivedStates::ListNewerValues.
   std::map<std::string, std::int64_t> newer_values = {};
-  // Of the file that was fetched or assembled last, for snapshot::VerifyOptions::known.
+  // The verification of the last fetched or assembled file, for snapshot::VerifyOptions::known.
   std::shared_ptr<snapshot::Verification> verified = std::make_shared<snapshot::Verification>();
 
   // The command that replaces a damaged backup with its copy.
   Remedy AdviseFetch(const std::string& id) const;
   // Adds to the error about a damaged backup how another backup can be restored.
   Status WithRemedy(const Status& fault) const;
-  // Like backup::Timeline::Load for `catalogue`, but includes `copies`.
+  // Like backup::Timeline::Load for `backup_dir`, but includes `copies`.
   Result<backup::Timeline> LoadTimeline(std::uint64_t cluster_id, const Env& env) const;
 };
 
@@ -114,15 +114,15 @@ struct RecoveryPoint {
   // Only with Request::opens_keys, and not if Location::base is the whole state.
   std::optional<SnapshotFile> snapshot = {};
 
-  // Returns the revision at which `snapshot` must be read; without a target it is above all
-  // revisions. Notes what is known about a time. `backups` is the directory that knows the times;
-  // empty: that of the file. If it is a failure, only a target time fails with it. Also fails as
-  // ResolveTarget.
+  // Returns the revision at which to read `snapshot`, or the maximum value if there is no target.
+  // Reports how precisely a time was resolved. `backups` is the directory whose manifests supply
+  // the times; if empty, the file's directory is used. If it is an error, only a target time fails
+  // with it. Also returns the errors of ResolveTarget.
   Result<std::int64_t> FindRevision(const Env& env,
                                     const Result<Files::Path>& backups = Files::Path()) const;
 };
 
-// Notes the remarks that are risks.
+// Reports the findings that are warnings or worse.
 void NoteRisks(const Findings& remarks, ProgressSink& progress);
 
 // Finds the snapshot, fetches or assembles it if needed, and unpacks it.

@@ -25,8 +25,8 @@ std::string IdInFileName(const std::string& name) {
   return backup::IsId(id) ? id : "";
 }
 
-std::string ExplainFateOfCopy(const config::DestinationConfig& destination,
-                              const offsite::CopyFacts& copy) {
+std::string DescribeCopyRetention(const config::DestinationConfig& destination,
+                                  const offsite::CopyFacts& copy) {
   if (destination.put_only) return "the destination is put_only, so etcd-warden never deletes it";
   if (!copy.pins.empty()) return "it is " + DescribePin(copy.pins.front());
   if (copy.has_unknown_pins) return "retention keeps it because its pins cannot be read";
@@ -38,8 +38,8 @@ std::string ExplainFateOfCopy(const config::DestinationConfig& destination,
 class RemnantSearch {
  public:
   RemnantSearch(const config::BackupConfig& config, const std::string& id,
-                const std::vector<std::string>& doomed, Files& files)
-      : config_(config), id_(id), doomed_(doomed), files_(files) {}
+                const std::vector<std::string>& to_delete, Files& files)
+      : config_(config), id_(id), to_delete_(to_delete), files_(files) {}
 
   Status AddLocalBackups() {
     WARDEN_ASSIGN_OR_RETURN(const auto own,
@@ -56,7 +56,7 @@ class RemnantSearch {
       const std::string path = config_.directory / entry.name;
       const std::string id = IdInFileName(entry.name);
       if (std::ranges::count(own, entry.name) > 0) {
-        if (std::ranges::count(doomed_, path) == 0) local.paths.push_back(path);
+        if (std::ranges::count(to_delete_, path) == 0) local.paths.push_back(path);
       } else if (id == id_) {
         strays_.push_back(path);
       } else if (!id.empty()) {
@@ -209,11 +209,11 @@ class RemnantSearch {
                       destination.put_only ? Remedy(kDeleteWithProvider) : removal};
       for (const std::string& each : names) {
         const std::string path = offsite::PathAt(destination, each);
-        if (std::ranges::count(doomed_, path) == 0) remnant.paths.push_back(path);
+        if (std::ranges::count(to_delete_, path) == 0) remnant.paths.push_back(path);
       }
       if (!remnant.paths.empty()) found_.push_back(std::move(remnant));
     };
-    add("backup", copy.files, name + " has a copy; " + ExplainFateOfCopy(destination, copy),
+    add("backup", copy.files, name + " has a copy; " + DescribeCopyRetention(destination, copy),
         {"run ", DeleteCommand(id_, name)});
     add("stray-files", copy.strays, name + " has " + Join(copy.strays, ", "),
         "delete the files manually");
@@ -247,7 +247,7 @@ class RemnantSearch {
 
   const config::BackupConfig& config_;
   const std::string& id_;
-  const std::vector<std::string>& doomed_;
+  const std::vector<std::string>& to_delete_;
   Files& files_;
   bool has_archive_ = false;
   std::vector<std::string> strays_;
@@ -259,8 +259,8 @@ class RemnantSearch {
 
 Result<std::vector<Remnant>> ListRemnants(const config::BackupConfig& config, const std::string& id,
                                           const std::vector<DestinationView>& destinations,
-                                          const std::vector<std::string>& doomed, Files& files) {
-  RemnantSearch search(config, id, doomed, files);
+                                          const std::vector<std::string>& to_delete, Files& files) {
+  RemnantSearch search(config, id, to_delete, files);
   WARDEN_RETURN_IF_ERROR(search.AddLocalBackups());
   WARDEN_RETURN_IF_ERROR(search.AddLocalArchive());
   WARDEN_RETURN_IF_ERROR(search.AddScratchFiles());

@@ -33,10 +33,10 @@ struct DestinationView {
   Result<offsite::Round> round;
 };
 
-// Leaves out the `doomed` paths, so that a preview describes the state after the deletion.
+// Omits the paths in `to_delete`, so that a preview describes the state after the deletion.
 Result<std::vector<Remnant>> ListRemnants(const config::BackupConfig& config, const std::string& id,
                                           const std::vector<DestinationView>& destinations,
-                                          const std::vector<std::string>& doomed, Files& files);
+                                          const std::vector<std::string>& to_delete, Files& files);
 
 // "pinned by archive until 2026-11-23 10:15:00 UTC (base backup for PITR)"
 std::string DescribePin(const backup::Hold& pin);

@@ -32,9 +32,9 @@ bool IsReachedLocally(const Request& request, const backup::Manifest& copy, cons
 // A silent destination would otherwise hold up the search for minutes.
 Status CheckResponds(const config::ClusterConfig& cluster,
                      const config::DestinationConfig& destination, const Env& env) {
-  offsite::Destination there(offsite::CopySourceOf(cluster), destination, env.files);
-  const Status looked = LookInTime(there, kReportAnswerTime, env);
-  return offsite::IsAboutDestination(looked.code()) ? looked : Status();
+  offsite::Destination remote(offsite::CopySourceOf(cluster), destination, env.files);
+  const Status probed = LookInTime(remote, kReportAnswerTime, env);
+  return offsite::IsAboutDestination(probed.code()) ? probed : Status();
 }
 
 class CatalogSearch {
@@ -121,11 +121,11 @@ class CatalogSearch {
     // The indexes may have been lost together with the local backups.
     std::map<const config::DestinationConfig*, WallTime> newest;
     for (const config::DestinationConfig* each : ordered) {
-      const auto there = offsite::AskForCopies(*each, env_.After(kReportAnswerTime));
-      if (there.ok() && there->newest) newest[each] = there->newest->manifest.created;
-      if (there.ok()) continue;
+      const auto remote = offsite::AskForCopies(*each, env_.After(kReportAnswerTime));
+      if (remote.ok() && remote->newest) newest[each] = remote->newest->manifest.created;
+      if (remote.ok()) continue;
       env_.progress.Note(fmt::format("warning: destination {} may have a newer backup: {}",
-                                     each->name, ToSingleLine(there.error().message())));
+                                     each->name, ToSingleLine(remote.error().message())));
     }
     std::ranges::stable_sort(ordered, std::greater(),
                              [&](const auto* each) { return newest[each]; });
@@ -133,14 +133,14 @@ class CatalogSearch {
   }
 
   Result<Location> TryDestinations(Status missing) {
-    Status obstacle;  // a destination has the state, but it cannot be used
+    Status blocker;  // a destination has the state, but it cannot be used
     std::string others;
     bool has_outage = false;
     for (const config::DestinationConfig* destination : OrderDestinations()) {
       const std::string& name = destination->name;
       const Status responds = CheckResponds(*request_.cluster, *destination, env_);
       Result<Location> found = responds.ok() ? Try(name) : Result<Location>(responds);
-      if (found.ok() && !obstacle.ok()) env_.progress.Note("warning: " + obstacle.message());
+      if (found.ok() && !blocker.ok()) env_.progress.Note("warning: " + blocker.message());
       if (found.ok() || found.error().code() == Code::kCancelled) return found;
 
       const Status& failure = found.error();
@@ -154,11 +154,11 @@ class CatalogSearch {
         others += fmt::format("; destination {} could not be searched: {}", name,
                               ToSingleLine(failure.message()));
         has_outage = true;
-      } else if (obstacle.ok()) {
-        obstacle = failure;
+      } else if (blocker.ok()) {
+        blocker = failure;
       }
     }
-    if (!obstacle.ok()) return obstacle;
+    if (!blocker.ok()) return blocker;
     const backup::Manifest* nearest = catalog_.FindNearestLocal(request_.source);
     if (has_outage && nearest != nullptr && backup::IsId(request_.source)) {
       missing = missing.WithRemedy("the nearest local backup is " + nearest->id);

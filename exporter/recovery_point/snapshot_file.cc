@@ -30,7 +30,7 @@ SnapshotFile::SnapshotFile(std::string name, std::unique_ptr<ReadableFile> file,
       keys_(std::move(keys)),
       digest_(std::make_unique<Digest>()) {
   digest_->result = std::async(
-      std::launch::async, [reader = file_.get(), extent, stop = digest_->unwanted.get_token()] {
+      std::launch::async, [reader = file_.get(), extent, stop = digest_->cancellation.get_token()] {
         return snapshot::CheckTrailer(*reader, extent, stop);
       });
 }

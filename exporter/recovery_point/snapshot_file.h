@@ -1,4 +1,4 @@
-// What the commands that read snapshot files share: the file opened, proven, and its records.
+// Opens and verifies a snapshot file, for the commands that read its records.
 #pragma once
 
 #include <cstdint>
@@ -16,13 +16,13 @@
 
 namespace warden::recovery_point {
 
-// Opens a file in any form that offsite::UnpackedFile knows, and measures the unpacking.
+// Opens a file in any format that offsite::UnpackedFile supports, and reports unpacking progress.
 Result<offsite::UnpackedFile> Unpack(Files& files, const Files::Path& path,
                                      const Files::Path& identity_file, ProgressSink& progress,
                                      const std::stop_token& stop);
 
-// A snapshot's records. A damaged one is an error where it is met; the digest, which alone proves
-// the values, is computed meanwhile.
+// Reads a snapshot's records. A malformed record fails when it is read. Only the digest verifies
+// the values, and it is computed in the background.
 class SnapshotFile {
  public:
   // `unpacked` must outlive the object.
@@ -30,15 +30,15 @@ class SnapshotFile {
   const mvcc::KeySpace& keys() const { return keys_; }
   // Returns the value that the key had at the revision, or nullopt if the key did not exist.
   Result<std::optional<std::string>> ValueAt(const std::string& key, std::int64_t revision) const;
-  // Waits for the digest; kDataLoss if the trailer does not match. Nothing that was read is to be
-  // trusted before. Call it once.
+  // Waits for the digest, and returns kDataLoss if the trailer does not match. Do not trust
+  // anything that was read until this succeeds. Call it only once.
   Status CheckDigest();
 
  private:
-  // Being computed; given up if nobody asks for it.
+  // The background computation, which is cancelled on destruction.
   struct Digest {
-    ~Digest() { unwanted.request_stop(); }
-    std::stop_source unwanted;
+    ~Digest() { cancellation.request_stop(); }
+    std::stop_source cancellation;
     std::future<Status> result;
   };
   SnapshotFile(std::string name, std::unique_ptr<ReadableFile> file, mvcc::KeySpace keys,
@@ -47,7 +47,7 @@ class SnapshotFile {
   std::string name_;
   std::unique_ptr<ReadableFile> file_;
   mvcc::KeySpace keys_;
-  std::unique_ptr<Digest> digest_;  // last: it reads the file
+  std::unique_ptr<Digest> digest_;  // must be last, because it reads `file_`
 };
 
 }  // namespace warden::recovery_point

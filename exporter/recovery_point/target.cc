@@ -7,8 +7,8 @@
 namespace warden::recovery_point {
 namespace {
 
-// Much can be written in a longer time.
-constexpr std::chrono::minutes kVague{10};
+// A resolved time is imprecise if the last known revision is older than this.
+constexpr std::chrono::minutes kImpreciseAfter{10};
 
 // Refuses a revision that the snapshot does not have, and says where to find it.
 Status RefuseRevision(const std::string& cause, const RecoveryWindow& window, std::int64_t revision,
@@ -61,7 +61,7 @@ Result<ResolvedTarget> ResolveTime(WallTime time, const std::string& text,
   return ResolvedTarget{
       .revision = revision,
       .certainty = flag + known + "; this is revision " + std::to_string(revision),
-      .is_vague = time - state->before.to > kVague};
+      .is_vague = time - state->before.to > kImpreciseAfter};
 }
 
 }  // namespace

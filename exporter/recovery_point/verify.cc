@@ -35,9 +35,8 @@ Result<snapshot::Verification> VerifyUnpacked(const offsite::UnpackedFile& file,
   return verification;
 }
 
-// Compares a backup of a catalogue, or a copy, with its manifest, which proves more than the
-// structure of the file can. Fails if the manifest cannot be read or says that the backup is in
-// quarantine.
+// Compares a backup or a copy with its manifest, which detects more than the file's structure can.
+// Fails if the manifest cannot be read or the backup is quarantined.
 Status CompareWithManifest(Files& files, const Files::Path& path,
                            snapshot::Verification& verification) {
   WARDEN_ASSIGN_OR_RETURN(const std::optional<backup::Manifest> manifest,
@@ -72,9 +71,9 @@ Result<StockStatus> ReadStockStatus(const SnapshotFile& file, const mvcc::Inspec
                      .total_keys = hash.entries,
                      .total_bytes = inspection.used_bytes,
                      .version = inspection.contents.storage_version};
-  // Storages of before 3.6 do not bear a version.
+  // etcd stores a storage version only since 3.6.
   status.is_since_3_6 = VersionAtLeast(status.version, 3, 6);
-  // Their count includes, once, what only raises the revision.
+  // etcdutl counts the records that only raise the revision as one more key.
   if (status.is_since_3_6) {
     status.total_keys = inspection.census.live_keys() + (inspection.census.was_raised() ? 1 : 0);
   }
@@ -113,9 +112,9 @@ Result<CatalogueReport> VerifyBackups(const config::BackupConfig& config,
   }
   if (names.empty()) {
     chosen = listing.backups;
-    for (const backup::Stranger& stranger : listing.strangers) {
-      if (!stranger.damaged) continue;
-      env.progress.Note(stranger.name + ": " + stranger.reason);
+    for (const backup::Stranger& unlisted : listing.strangers) {
+      if (!unlisted.damaged) continue;
+      env.progress.Note(unlisted.name + ": " + unlisted.reason);
       report.ok = false;
     }
   }

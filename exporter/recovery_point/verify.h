@@ -58,7 +58,7 @@ struct VerifiedFile {
 Result<LeftOut> VerifyFiles(const VerifyOptions& options, const Env& env,
                             const std::function<void(const VerifiedFile&)>& on_file);
 
-// The figures that etcdctl or etcdutl of the snapshot's version prints.
+// The values that `snapshot status` prints in the etcdctl or etcdutl of the snapshot's version.
 struct StockStatus {
   std::uint32_t hash = 0;
   std::int64_t revision = 0;     // of the last record
@@ -70,8 +70,8 @@ struct StockStatus {
 
 struct SnapshotStatus {
   StockStatus stock;
-  mvcc::Inspection inspection;  // with the best list of members that is known here
-  std::string members_doubt;    // why this list may be wrong; may be empty
+  mvcc::Inspection inspection;  // with the most reliable member list available
+  std::string members_doubt;    // why that list may be wrong; may be empty
   RecoveryWindow window;
 };
 

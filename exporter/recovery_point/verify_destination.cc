@@ -33,8 +33,8 @@ Status ReadSegments(const archive::ArchiveReader& reader, VerifiedArchive& verif
   return {};
 }
 
-// Retention deletes the first segments of a chain, too, so only the backups show that one is
-// missing.
+// Retention also deletes a chain's first segments, so only the backups can show that a needed one
+// is missing.
 void CheckEndIsReached(const archive::ArchiveReader& reader,
                        const std::vector<backup::Manifest>& backups, WallTime now,
                        VerifiedArchive& verified) {
@@ -70,7 +70,7 @@ Result<offsite::CopyInspection> InspectAsAsked(const config::ClusterConfig& clus
   const offsite::CopyContext copying{env, instruments};
   offsite::DestinationCopier copier(source, destination, copying);
   if (!options.reads_all) return copier.Verify(bytes_max, deadline);
-  // The missing copies are reported before the records follow the listing.
+  // Collect the missing copies first, because the rebuild updates the records from the listing.
   WARDEN_ASSIGN_OR_RETURN(const offsite::CopyInspection listed, copier.Verify(0, deadline));
   if (listed.unknown > 0) {
     // Only `backup rebuild` may clear the ledger's losses, and with them the alert.

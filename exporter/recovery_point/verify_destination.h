@@ -14,8 +14,8 @@
 namespace warden::recovery_point {
 
 struct CopiesToVerify {
-  bool reads_all = false;          // otherwise the next 256 MiB
-  bool is_preview = false;         // otherwise a wrong copy loses its record, and is made again
+  bool reads_all = false;          // if false, reads only the next 256 MiB
+  bool is_preview = false;         // if false, a bad copy is forgotten and uploaded again
   Files::Path identity_file = {};  // must open each encrypted copy; empty: this is not checked
 };
 
@@ -24,13 +24,14 @@ struct VerifiedCopies {
   std::vector<std::string> findings = {};
 };
 
-// Compares all recorded copies with the listing, and reads some. Returns nullopt if only a part was
-// asked for, and there is no copy or the credentials need not read.
+// Compares all recorded copies with the listing, and reads some of them. Without `reads_all`,
+// returns nullopt if there are no copies, or if the check fails at a destination that need not be
+// readable.
 std::optional<VerifiedCopies> VerifyCopies(const config::ClusterConfig& cluster,
                                            const config::DestinationConfig& destination,
                                            const CopiesToVerify& options, const Env& env);
 
-// Reads every segment at the destination as a new machine would, and repairs nothing.
+// Reads every segment at the destination as a new host would, and repairs nothing.
 VerifiedArchive ReadArchiveAt(const config::ClusterConfig& cluster, const std::string& destination,
                               const offsite::FetchOptions& fetch, const Env& env);
 

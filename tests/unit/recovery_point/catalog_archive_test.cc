@@ -1,4 +1,5 @@
-// The same for the archive: each segment and each base is local, off-site, in both or nowhere.
+// Tests that an archived state is found wherever it is stored. Each segment and each base is local,
+// off-site, in both places or missing.
 #include <gtest/gtest.h>
 
 #include <filesystem>

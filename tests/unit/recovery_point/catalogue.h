@@ -1,4 +1,4 @@
-// A real catalogue with a destination, and the configuration of its cluster.
+// A fixture with a real backup directory, a destination, and the cluster's configuration.
 #pragma once
 
 #include <gtest/gtest.h>

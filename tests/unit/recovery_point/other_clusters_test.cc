@@ -32,7 +32,7 @@ TEST(OtherClusters, ARestoreThatFollowsItsOriginIsNoRisk) {
   EXPECT_EQ(Remark(kOriginal, Seconds(90)), "");
 }
 
-TEST(OtherClusters, ARehearsalNamesTheClusterThatHasOutlivedIt) {
+TEST(OtherClusters, ATestRestoreReportsTheClusterThatOutlivedIt) {
   EXPECT_NE(Remark(kRestored, Seconds(120)).find("--at-time 2026-11-23T10:17:00"),
             std::string::npos);
 }

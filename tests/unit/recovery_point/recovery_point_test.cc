@@ -172,7 +172,7 @@ TEST_F(OpenArchiveTest, ARestoreRefusesADamagedBaseOrSegment) {
   EXPECT_EQ(OpenInCluster(request).status().code(), Code::kDataLoss);
 }
 
-TEST_F(OpenArchiveTest, ABackupIsExactlyThisBackupAndTellsOfNewerData) {
+TEST_F(OpenArchiveTest, ABackupIdOpensExactlyThatBackupAndWarnsOfNewerData) {
   const auto named = OpenInCluster({.source = base_.id, .is_for_restore = true});
   ASSERT_TRUE(named.ok()) << named.status().message();
   EXPECT_EQ(named->file.path(), PathOf(base_));

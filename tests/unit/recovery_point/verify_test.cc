@@ -1,4 +1,4 @@
-// Tests the verification of catalogues, directories and files with real damage.
+// Tests the verification of backups, directories and files with real damage.
 #include "exporter/recovery_point/verify.h"
 
 #include <gtest/gtest.h>
