@@ -21,7 +21,7 @@ constexpr std::size_t kExcerptQueryBytesMax = 2048;
 struct Passage {
   std::vector<std::string> words;
   std::vector<bool> is_match;
-  std::set<std::string> terms;  // of the query, that it contains
+  std::set<std::string> terms;  // the query terms that it contains
   bool is_code = false;
 };
 

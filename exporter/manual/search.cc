@@ -89,7 +89,7 @@ struct IndexedSection {
   std::string page_title;
   std::string heading;
   std::string body = {};
-  std::vector<std::string> error_texts = {};  // only in the error catalogue
+  std::vector<std::string> error_texts = {};  // only in the error catalog
   std::string question = {};                  // the common question that links here, if any
 };
 
@@ -241,7 +241,7 @@ double ScoreErrorText(const std::string& text, const std::string& line,
   return ScorePhrase(text, text, weights) * (is_interrupted ? 0.7 : 1);
 }
 
-// How well a pasted line matches an entry of the error catalogue; 0 for any other section.
+// How well a pasted line matches an entry of the error catalog; 0 for any other section.
 double ScoreErrorEntry(const IndexedSection& section, const std::string& line,
                        const TermWeights& weights) {
   double best = 0;

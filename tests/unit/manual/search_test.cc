@@ -57,7 +57,7 @@ TEST(ManualSearch, EveryHintLeadsToItsSection) {
   }
 }
 
-TEST(ManualSearch, LeadsToTheErrorCatalogueForAnUnknownLogLine) {
+TEST(ManualSearch, LeadsToTheErrorCatalogForAnUnknownLogLine) {
   EXPECT_EQ(Search("etcdmain: the backup xyzzy has plugh").at(0).link, "errors");
 }
 
