@@ -39,7 +39,7 @@ constexpr const char* kLockDirectory = "/run/etcd-warden-recover";
 constexpr Seconds kAwaitedAgeMax{24 * 3600};
 
 // Where the agent of one etcd keeps its files.
-struct AgentPlaces {
+struct AgentPaths {
   Files::Path state;      // the journal, and the snapshot of a restore
   Files::Path scratch;    // the copy of the data for a rebuild
   Files::Path snapshots;  // of the running cluster
@@ -47,8 +47,8 @@ struct AgentPlaces {
   Files::Path failed_start;
 };
 
-// A helper ends with the command, so the volume of the member has what must stay.
-AgentPlaces PlacesOf(const machine::InstalledEtcd& etcd) {
+// A helper is removed when the command ends, so persistent files go on the member's volume.
+AgentPaths PathsOf(const machine::InstalledEtcd& etcd) {
   Sha256 digest;
   digest.Add(etcd.data_dir.string());
   const std::string name = FormatHex(digest.Digest().substr(0, 8));
@@ -64,7 +64,7 @@ AgentPlaces PlacesOf(const machine::InstalledEtcd& etcd) {
   return {state, state / "work", kStateDirectory, lock, lock.string() + ".failed-start"};
 }
 
-// A member that advertises 0.0.0.0 is asked at the host of its peer URL.
+// A member that advertises 0.0.0.0 is queried at the host of its peer URL.
 std::string ClientUrlOf(const Member& member) {
   constexpr std::string_view kAnyAddress = "0.0.0.0";
   std::string url = member.client_urls.front();
@@ -79,7 +79,7 @@ class Agent {
  public:
   Agent(remote::Link& link, std::stop_token stop)
       : link_(link), stop_(std::move(stop)), progress_(link) {}
-  ~Agent() { RemoveWork(); }
+  ~Agent() { RemoveWorkFiles(); }
   Agent(const Agent&) = delete;
   Agent& operator=(const Agent&) = delete;
 
@@ -87,13 +87,13 @@ class Agent {
     if (request.step == Step::kIdentify) return Identify(request);
     if (request.step == Step::kOpen) return Open(request);
     if (inspector_ == nullptr) return Refusal("no member is open");
-    // Only the command sees all hosts, so it has the last word on the address; see IdentifyMembers.
+    // Only the command sees all hosts, so its peer URLs take precedence; see IdentifyMembers.
     const std::vector<std::string>& urls = request.member.peer_urls;
     if (!urls.empty() && urls != MemberOf(etcd_).peer_urls) etcd_.peer_urls = urls;
     const etcd::ClusterOptions access = AccessTo(request.members);
     switch (request.step) {
       case Step::kAsk: {
-        LiveView view = QueryCluster(own_, env_.clock, stop_);
+        LiveView view = QueryCluster(local_access_, env_.clock, stop_);
         if (!request.members.empty()) AddPreflight(etcd_, request.members, env_, view);
         return WriteRecord(view);
       }
@@ -131,27 +131,25 @@ class Agent {
       case Step::kSave:
         return SaveCluster(access);
       default:
-        WARDEN_RETURN_IF_ERROR(Change(request, access));
+        WARDEN_RETURN_IF_ERROR(RunAction(request, access));
         return Json::object();
     }
   }
 
  private:
-  Files::Path JournalFile() const { return places_.state / "journal.json"; }
-  Files::Path AwaitedFile() const { return places_.state / "awaited.json"; }
-  Files::Path Work() const { return places_.state / "work"; }
+  Files::Path JournalFile() const { return paths_.state / "journal.json"; }
+  Files::Path AwaitedFile() const { return paths_.state / "awaited.json"; }
+  Files::Path WorkDirectory() const { return paths_.state / "work"; }
   EmptyNodeSteps EmptyNode() const {
-    return {etcd_, env_, places_.state / "new-node", journal_.id, timeout_};
+    return {etcd_, env_, paths_.state / "new-node", journal_.id, timeout_};
   }
-  SalvageSteps Salvage() const {
-    return {etcd_, env_, places_.scratch, timeout_, places_.snapshots};
-  }
+  SalvageSteps Salvage() const { return {etcd_, env_, paths_.scratch, timeout_, paths_.snapshots}; }
 
-  Status Change(const AgentRequest& request, const etcd::ClusterOptions& access) {
+  Status RunAction(const AgentRequest& request, const etcd::ClusterOptions& access) {
     const MemberSteps steps{.etcd = etcd_,
                             .access = access,
                             .env = env_,
-                            .snapshot = Work() / "snapshot.db",
+                            .snapshot = WorkDirectory() / "snapshot.db",
                             .timeout = timeout_};
     switch (request.step) {
       case Step::kStart:
@@ -161,16 +159,16 @@ class Agent {
         return steps.ShowLog();
       case Step::kAwait:
         if (request.members.empty()) return RemoveIfThere(files_, AwaitedFile());
-        WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(places_.state));
+        WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(paths_.state));
         return SaveRecord(files_, AwaitedFile(), AwaitedMembers{env_.clock.Now(), request.members});
       case Step::kRemove:
         return Remove(request.member, access);
       case Step::kCheckSalvage:
-        WARDEN_RETURN_IF_ERROR(Clear(places_.scratch));
+        WARDEN_RETURN_IF_ERROR(Clear(paths_.scratch));
         return Salvage().Check();
       case Step::kPrepareBase:
-        WARDEN_RETURN_IF_ERROR(Clear(places_.scratch));
-        return machine::CheckRoom(files_, places_.scratch, request.base_bytes).status();
+        WARDEN_RETURN_IF_ERROR(Clear(paths_.scratch));
+        return machine::CheckRoom(files_, paths_.scratch, request.base_bytes).status();
       case Step::kReceiveBase:
         return link_.ReceiveFile(files_, Salvage().base());
       case Step::kSendSalvaged:
@@ -178,11 +176,11 @@ class Agent {
       case Step::kSalvageDatabase:
         return SendDatabase();
       case Step::kSendSnapshot:
-        WARDEN_RETURN_IF_ERROR(Clear(places_.scratch));
-        WARDEN_RETURN_IF_ERROR(Save(own_, places_.scratch / "running.db"));
-        return SendFile(places_.scratch / "running.db");
+        WARDEN_RETURN_IF_ERROR(Clear(paths_.scratch));
+        WARDEN_RETURN_IF_ERROR(Save(local_access_, paths_.scratch / "running.db"));
+        return SendFile(paths_.scratch / "running.db");
       case Step::kReceive:
-        Clear(Work()).IgnoreError("a failure shows when the file is created");
+        Clear(WorkDirectory()).IgnoreError("a failure shows when the file is created");
         WARDEN_RETURN_IF_ERROR(link_.ReceiveFile(files_, steps.snapshot));
         return steps.Preview(request);
       case Step::kPreview:
@@ -243,24 +241,25 @@ class Agent {
 
   Result<Json> Open(const AgentRequest& request) {
     timeout_ = std::chrono::ceil<Milliseconds>(request.timeout);
-    places_ = PlacesOf(etcd_);
-    if (lock_ == nullptr) WARDEN_RETURN_IF_ERROR(TakeLock(places_.lock));
-    // An earlier agent can have changed the settings.
+    paths_ = PathsOf(etcd_);
+    if (lock_ == nullptr) WARDEN_RETURN_IF_ERROR(TakeLock(paths_.lock));
+    // An earlier agent may have changed the settings before it released the lock.
     if (!etcd_.supervisor) WARDEN_RETURN_IF_ERROR(FindEtcdOf(MemberOf(etcd_)));
     credentials_ = request.credentials.value_or(Credentials());
-    machine::InstalledEtcd asked = etcd_;
-    asked.is_process = false;  // discovery skips bare processes, but this is a known member
-    // At a plain address, a certificate does not name a user.
-    if (!credentials_.certificate.empty() && !asked.client_urls.empty()) {
-      asked.listen_client_urls.clear();
+    machine::InstalledEtcd target = etcd_;
+    target.is_process = false;  // discovery skips bare processes, but this is a known member
+    // A client certificate identifies a user only over TLS, so prefer the advertised URLs.
+    if (!credentials_.certificate.empty() && !target.client_urls.empty()) {
+      target.listen_client_urls.clear();
     }
-    for (const auto& each : machine::FindClientAccess(files_, {asked}, HostName())) {
-      if (each.source == etcd_.source) own_ = {.endpoints = {each.endpoint}, .tls = each.tls};
+    for (const auto& each : machine::FindClientAccess(files_, {target}, HostName())) {
+      if (each.source == etcd_.source)
+        local_access_ = {.endpoints = {each.endpoint}, .tls = each.tls};
     }
-    WARDEN_ASSIGN_OR_RETURN(copies_, credentials_.Apply(own_));
-    credentials_.has_certificate = !own_.tls.cert_file.empty();
-    inspector_ = std::make_unique<HostInspector>(etcd_, places_.failed_start, env_);
-    HostFacts facts = inspector_->Inspect(request.member, own_);
+    WARDEN_ASSIGN_OR_RETURN(credential_files_, credentials_.Apply(local_access_));
+    credentials_.has_certificate = !local_access_.tls.cert_file.empty();
+    inspector_ = std::make_unique<HostInspector>(etcd_, paths_.failed_start, env_);
+    HostFacts facts = inspector_->Inspect(request.member, local_access_);
     is_running_ = facts.is_running;
     is_intact_ = facts.data.state == DataState::kIntact;
     WARDEN_ASSIGN_OR_RETURN(facts.journal, IfPresent(LoadRecord<Journal>(files_, JournalFile())));
@@ -273,7 +272,8 @@ class Agent {
     return WriteRecord(facts);
   }
 
-  // Waits for an agent that has lost its connection and does not know it yet.
+  // Waits for the lock, because its holder may be an agent that has not yet noticed that its
+  // connection is lost.
   Status TakeLock(const Files::Path& path) {
     WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(path.parent_path()));
     const SteadyTime end = env_.clock.Steady() + remote::kSilenceMax + Seconds(10);
@@ -295,14 +295,14 @@ class Agent {
   }
 
   etcd::ClusterOptions AccessTo(const Members& members) const {
-    etcd::ClusterOptions access = own_;
+    etcd::ClusterOptions access = local_access_;
     std::vector<config::Endpoint> endpoints;
     for (const Member& member : members) {
       if (member.client_urls.empty()) continue;
       const auto endpoint = config::ParseEndpoint(ClientUrlOf(member));
       if (endpoint.ok()) endpoints.push_back(*endpoint);
     }
-    // The only member can advertise an address that leads a helper to itself.
+    // A single member may advertise an address that, in a helper, points to the helper itself.
     if (etcd_.supervisor && members.size() == 1 && SharePeerUrl(members.front(), MemberOf(etcd_))) {
       return access;
     }
@@ -318,8 +318,8 @@ class Agent {
     WARDEN_ASSIGN_OR_RETURN(const upkeep::Look look, upkeep::Membership(context).LookNow());
     const etcd::Member* listed = look.FindAt(own.peer_urls);
     if (listed == nullptr) return {};
-    // A member that has begun empty can catch up once the quorum is back. The plan replaces it all
-    // the same, and the guard still keeps the quorum.
+    // A member that started empty may catch up once the quorum is back. The plan replaces it
+    // anyway, so skip the fault tolerance check. The quorum check still applies.
     const upkeep::MemberChange change{.member = FormatId(listed->id),
                                       .ignored = {std::string(upkeep::kToleranceCheck)}};
     WARDEN_ASSIGN_OR_RETURN(const upkeep::ChangePlan plan, upkeep::PlanChange(change, look));
@@ -340,38 +340,38 @@ class Agent {
     if (etcd_.supervisor) {
       WARDEN_RETURN_IF_ERROR(CheckWriteAccess());
       command.etcd = etcd_;
-      command.options.snapshot_dir = places_.snapshots;
-      if (!is_preview) WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(places_.snapshots));
+      command.options.snapshot_dir = paths_.snapshots;
+      if (!is_preview) WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(paths_.snapshots));
     }
     WARDEN_ASSIGN_OR_RETURN(const auto outcome, upkeep::RunReplacement(std::move(command), env_));
     return WriteRecord(outcome.verdict);
   }
 
   Status CheckWriteAccess() const {
-    // A container's helper has etcd's user but more access, so its own writes prove nothing.
+    // A container's helper runs as etcd's user but has more access, so a test write is not enough.
     if (etcd_.supervisor && IsClosedTo(etcd_.data_dir, EffectiveUser())) {
       return Refusal("etcd cannot write to " + etcd_.data_dir.string(),
                      fmt::format("change its owner to user {}", EffectiveUser()));
     }
-    const Status writable = CheckWritable(places_.state);
+    const Status writable = CheckWritable(paths_.state);
     if (writable.ok()) return {};
     return writable.WithRemedy(fmt::format("make it writable for user {}", EffectiveUser()));
   }
 
   Status CheckRoomForSnapshot(const Journal& journal) {
     WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, restore::ParsePlan(journal.plan));
-    WARDEN_RETURN_IF_ERROR(files_.RemoveTree(Work()));
-    return machine::CheckRoom(files_, Work(), plan.snapshot.size_bytes).status();
+    WARDEN_RETURN_IF_ERROR(files_.RemoveTree(WorkDirectory()));
+    return machine::CheckRoom(files_, WorkDirectory(), plan.snapshot.size_bytes).status();
   }
 
   SalvageResult Replay(bool has_base) {
-    const Status cleared = has_base ? Status() : Clear(places_.scratch);
+    const Status cleared = has_base ? Status() : Clear(paths_.scratch);
     return cleared.ok() ? Salvage().Replay(is_intact_, has_base)
                         : SalvageResult{.failure = cleared};
   }
 
   Result<Json> SalvagePages() {
-    WARDEN_RETURN_IF_ERROR(Clear(places_.scratch));
+    WARDEN_RETURN_IF_ERROR(Clear(paths_.scratch));
     WARDEN_ASSIGN_OR_RETURN(
         const salvage::PartialReport report,
         salvage::RebuildPartial(datadir::DatabaseIn(etcd_.data_dir), LogDirectoryOf(etcd_),
@@ -380,7 +380,7 @@ class Agent {
   }
 
   Status SendDatabase() {
-    WARDEN_RETURN_IF_ERROR(Clear(places_.scratch));
+    WARDEN_RETURN_IF_ERROR(Clear(paths_.scratch));
     const Files::Path snapshot = Salvage().output();
     WARDEN_RETURN_IF_ERROR(
         CopyAsSnapshot(datadir::DatabaseIn(etcd_.data_dir), snapshot, false, env_));
@@ -400,15 +400,15 @@ class Agent {
   }
 
   Result<Json> SaveCluster(const etcd::ClusterOptions& access) {
-    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(places_.snapshots));
-    const Files::Path path = places_.snapshots / (backup::MakeId(env_.clock.Now(), 0) + ".db");
+    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(paths_.snapshots));
+    const Files::Path path = paths_.snapshots / (backup::MakeId(env_.clock.Now(), 0) + ".db");
     WARDEN_RETURN_IF_ERROR(Save(access, path));
     return Json{{"path", path.string()}};
   }
 
   Status Record(Journal journal) {
     journal.was_running = journal.id == journal_.id ? journal_.was_running : is_running_;
-    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(places_.state));
+    WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(paths_.state));
     WARDEN_RETURN_IF_ERROR(SaveRecord(files_, JournalFile(), journal));
     journal_ = std::move(journal);
     return {};
@@ -419,13 +419,14 @@ class Agent {
     return files_.MakeDirectories(directory);
   }
 
-  // Another machine can be in the next stage already, so a prepared restore keeps its snapshot.
-  void RemoveWork() {
+  // Another host may already be in the next stage, so a prepared restore keeps its snapshot.
+  void RemoveWorkFiles() {
     const bool may_continue =
         journal_.is_unfinished() || (!journal_.id.empty() && journal_.stage == Stage::kPrepared);
     if (lock_ == nullptr) return;
-    if (!may_continue) files_.RemoveTree(Work()).IgnoreError("the next run clears it");
-    if (places_.scratch != Work()) files_.RemoveTree(places_.scratch).IgnoreError("likewise");
+    if (!may_continue) files_.RemoveTree(WorkDirectory()).IgnoreError("the next run clears it");
+    if (paths_.scratch != WorkDirectory())
+      files_.RemoveTree(paths_.scratch).IgnoreError("likewise");
   }
 
   remote::Link& link_;
@@ -436,11 +437,11 @@ class Agent {
   Milliseconds timeout_{};
   machine::InstalledEtcd etcd_;
   std::string saved_manifest_;  // used instead of etcd.yaml on an empty node
-  etcd::ClusterOptions own_;
+  etcd::ClusterOptions local_access_;
   Credentials credentials_;
   std::unique_ptr<HostInspector> inspector_;
-  std::vector<std::unique_ptr<MemoryFile>> copies_;
-  AgentPlaces places_;
+  std::vector<std::unique_ptr<MemoryFile>> credential_files_;
+  AgentPaths paths_;
   std::unique_ptr<FileLock> lock_;
   Journal journal_;
   bool is_running_ = false;

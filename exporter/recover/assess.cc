@@ -33,7 +33,7 @@ std::size_t QuorumOf(const Members& list) {
   return static_cast<std::size_t>(std::ranges::count(list, false, &Member::is_learner)) / 2 + 1;
 }
 
-// By raft, the log with the highest term and then the highest index wins an election.
+// Raft compares logs in an election by their last term, and then by their last index.
 auto LogOrder(const DataCopy* copy) {
   const mvcc::LogSummary log = copy->history.log.value_or(mvcc::LogSummary());
   return std::tuple(log.last_term, log.last_index);
@@ -42,14 +42,14 @@ auto LogOrder(const DataCopy* copy) {
 bool IsInCluster(const ClusterSurvey& survey, const DataCopy& copy, const DataCopy& first,
                  const Members& list) {
   const Member& own = MemberOfCopy(survey, copy).member;
-  // A member that has dropped the others by force keeps the id of the cluster.
+  // --force-new-cluster keeps the cluster ID, so the member lists must be compared too.
   const bool lists_first =
       !copy.works || FindIn(copy.members, MemberOfCopy(survey, first).member) != nullptr;
   return mvcc::IsSameCluster(copy.history, first.history) != mvcc::Answer::kNo &&
          FindIn(list, own) != nullptr && lists_first;
 }
 
-// Takes the members of the cluster of the first candidate out of the candidates.
+// Removes the members of the first candidate's cluster from `candidates`, and groups them.
 QuorumGroup TakeGroup(const ClusterSurvey& survey, std::vector<const DataCopy*>& candidates) {
   const DataCopy& first = *candidates.front();
   QuorumGroup group{.works = first.works, .list = first.members, .voters = {&first}};
@@ -103,7 +103,7 @@ std::vector<const DataCopy*> QuorumGroup::PossibleLeaders() const {
   for (const DataCopy* voter : voters) {
     const auto votes = std::ranges::count_if(
         voters, [&](const DataCopy* other) { return LogOrder(other) <= LogOrder(voter); });
-    // Each voter counts by its own list.
+    // Each member derives the quorum size from its own member list.
     const std::size_t needed =
         voter->members.empty() ? quorum : std::min(quorum, QuorumOf(voter->members));
     if (static_cast<std::size_t>(votes) >= needed) leaders.push_back(voter);

@@ -31,29 +31,31 @@ std::string AdviseOnNetwork(const LiveView& view) {
 class Assigner {
  public:
   Assigner(const ClusterSurvey& survey, const DecisionOptions& options, Decision& decision)
-      : survey_(survey), options_(options), all_(survey.members), decision_(decision) {}
+      : survey_(survey), options_(options), members_(survey.members), decision_(decision) {}
 
   void Repair(const QuorumGroup& group) {
     // The CORRUPT alarm fails all reads, but the cluster still has a quorum.
     const bool has_quorum = group.works || HasMismatch();
     for (const std::size_t i : decision_.With({Condition::kStopped})) {
-      if (!AddObstaclesOf(i) && !RefuseStart(i)) decision_.to_start.push_back(i);
+      if (!AddBlockersOf(i) && !RefuseStart(i)) decision_.to_start.push_back(i);
     }
     Indexes running = decision_.With({Condition::kNotWorking});
-    std::erase_if(running, [&](std::size_t i) { return IsCutOff(i) || IsMisconfigured(all_[i]); });
-    const std::size_t able = CountVoters(running) + CountVoters(decision_.to_start);
-    const bool gets_quorum = has_quorum || (!decision_.to_start.empty() && able >= group.quorum);
+    std::erase_if(running,
+                  [&](std::size_t i) { return IsPartitioned(i) || IsMisconfigured(members_[i]); });
+    const std::size_t available_voters = CountVoters(running) + CountVoters(decision_.to_start);
+    const bool gets_quorum =
+        has_quorum || (!decision_.to_start.empty() && available_voters >= group.quorum);
     if (!gets_quorum) decision_.to_start.clear();
     if (gets_quorum || !RefuseIfMoved(group))
-      ExplainRunning(has_quorum || (!gets_quorum && able >= group.quorum));
+      ExplainRunning(has_quorum || (!gets_quorum && available_voters >= group.quorum));
     // Members that were started on the wrong directory can form a cluster that must not be kept.
     const bool is_right_cluster =
         std::ranges::none_of(decision_.With({Condition::kWorking}),
-                             [&](std::size_t i) { return IsMisconfigured(all_[i]); });
+                             [&](std::size_t i) { return IsMisconfigured(members_[i]); });
     for (const std::size_t i : decision_.With({Condition::kUnknown, Condition::kLost})) {
-      if (decision_.members[i].condition == Condition::kUnknown || !all_[i].host_facts) {
-        RefuseUnknown(i, AdviseOnUnreached(all_[i], gets_quorum && is_right_cluster));
-      } else if (gets_quorum && !AddObstaclesOf(i) && !RefuseReplacement(i)) {
+      if (decision_.members[i].condition == Condition::kUnknown || !members_[i].host_facts) {
+        RefuseUnknown(i, AdviseOnUnreached(members_[i], gets_quorum && is_right_cluster));
+      } else if (gets_quorum && !AddBlockersOf(i) && !RefuseReplacement(i)) {
         decision_.to_replace.push_back(i);
       }
     }
@@ -62,9 +64,9 @@ class Assigner {
   }
 
   void RestoreAll() {
-    for (std::size_t i = 0; i < all_.size(); ++i) {
+    for (std::size_t i = 0; i < members_.size(); ++i) {
       const Condition condition = decision_.members[i].condition;
-      const MemberFacts& member = all_[i];
+      const MemberFacts& member = members_[i];
       if (condition == Condition::kGone) RefuseIfListening(member);
       if (condition == Condition::kNotMember || condition == Condition::kGone) continue;
       if (options_.needs_no_hosts && !member.host_facts) continue;
@@ -75,7 +77,7 @@ class Assigner {
       const bool is_known = condition != Condition::kUnknown || options_.has_restore_source;
       if (member.host_facts && member.host_facts->missing_mount.empty() && is_known) {
         decision_.to_restore.push_back(i);
-        if (!RefusePortConflict(i) && !RefuseNewCluster(i)) RefuseIfCutOff(i);
+        if (!RefusePortConflict(i) && !RefuseNewCluster(i)) RefuseIfPartitioned(i);
         continue;
       }
       // etcd lists a member without a name until its first start.
@@ -105,10 +107,10 @@ class Assigner {
   void Refuse(std::string cause, Remedy remedy) {
     decision_.obstacles.push_back(Refusal(std::move(cause), std::move(remedy)));
   }
-  // Returns whether there is an obstacle.
+  // Adds the blockers to the decision, and returns whether there were any.
   bool RefuseAll(std::size_t i, const std::vector<Status>& obstacles) {
     for (const Status& each : obstacles)
-      decision_.obstacles.push_back(each.WithContext(all_[i].Label()));
+      decision_.obstacles.push_back(each.WithContext(members_[i].Label()));
     return !obstacles.empty();
   }
 
@@ -118,14 +120,14 @@ class Assigner {
   }
 
   bool RefusePortConflict(std::size_t i) {
-    const std::optional<HostFacts>& host_facts = all_[i].host_facts;
+    const std::optional<HostFacts>& host_facts = members_[i].host_facts;
     return host_facts && !host_facts->port_conflict.ok() &&
            RefuseAll(i, {host_facts->port_conflict});
   }
 
   bool RefuseMisconfigured(std::size_t i) {
     std::vector<Status> problems;
-    for (const machine::Mismatch& each : all_[i].mismatches) {
+    for (const machine::Mismatch& each : members_[i].mismatches) {
       if (each.effect == machine::Mismatch::Effect::kOutage) problems.push_back(each.problem);
     }
     return RefuseAll(i, problems);
@@ -135,20 +137,20 @@ class Assigner {
   bool RefuseNewCluster(std::size_t i) {
     if (!options_.has_chosen() && RefuseMisconfigured(i)) return true;
     std::vector<Status> problems;
-    for (const machine::Mismatch& each : all_[i].mismatches) {
+    for (const machine::Mismatch& each : members_[i].mismatches) {
       if (each.prevents_new_cluster) {
         problems.push_back(each.problem.WithContext("it could not join the new cluster"));
       } else if (each.effect == machine::Mismatch::Effect::kOutage) {
-        decision_.reasons.push_back(all_[i].Label() + ": " + each.problem.cause() + ".");
+        decision_.reasons.push_back(members_[i].Label() + ": " + each.problem.cause() + ".");
       }
     }
     return RefuseAll(i, problems);
   }
 
   static Remedy AdviseOnUnreached(const MemberFacts& member, bool has_quorum) {
-    Remedy there("run ", {"recover"}, " on its host");
-    if (!has_quorum) return there;
-    return there
+    Remedy run_on_host("run ", {"recover"}, " on its host");
+    if (!has_quorum) return run_on_host;
+    return run_on_host
         .Then({". If the host is permanently lost, run ", {"member remove", {member.Label()}}})
         .Then({", or set it up again and run ",
                {.command = "member replace", .arguments = {member.Label()}, .runs_elsewhere = true},
@@ -162,7 +164,7 @@ class Assigner {
   }
 
   // Whether SSH reaches other hosts, but none of them responds to this host on its peer port.
-  bool IsCutOff(std::size_t own) const {
+  bool IsPartitioned(std::size_t own) const {
     // A container loses its address when it exits, so only a running peer has to respond.
     Indexes running = decision_.With({Condition::kWorking, Condition::kNotWorking});
     std::erase(running, own);
@@ -170,22 +172,22 @@ class Assigner {
 
     const auto is_other = [&](const MemberFacts& each) {
       // Silence at a member's former address says nothing about the network.
-      return each.host_facts && &each != &all_[own] &&
+      return each.host_facts && &each != &members_[own] &&
              SharePeerUrl(each.member, each.host_facts->member);
     };
-    return !options_.ignores_network && std::ranges::any_of(all_, is_other) &&
-           std::ranges::all_of(all_, [&](const MemberFacts& each) {
+    return !options_.ignores_network && std::ranges::any_of(members_, is_other) &&
+           std::ranges::all_of(members_, [&](const MemberFacts& each) {
              // The name of a pod or container resolves only while it runs.
-             const LiveView& view = all_[own].view;
+             const LiveView& view = members_[own].view;
              return !is_other(each) || HasAny(each.member.peer_urls, view.silent) ||
                     (!survey_.has_workload && HasAny(each.member.peer_urls, view.unresolved));
            });
   }
 
-  bool RefuseIfCutOff(std::size_t i) {
-    if (!IsCutOff(i)) return false;
-    Refuse(all_[i].Label() + " cannot reach its peers",
-           AdviseOnNetwork(all_[i].view) + ", or add --ignore address");
+  bool RefuseIfPartitioned(std::size_t i) {
+    if (!IsPartitioned(i)) return false;
+    Refuse(members_[i].Label() + " cannot reach its peers",
+           AdviseOnNetwork(members_[i].view) + ", or add --ignore address");
     return true;
   }
 
@@ -194,9 +196,9 @@ class Assigner {
     Indexes moved;
     for (const DataCopy* voter : group.voters) {
       const std::size_t i = voter->member.value();
-      if (IsMisconfigured(all_[i])) continue;  // changing its settings back needs no rebuild
-      const Member* listed = FindIn(group.list, all_[i].member);
-      if (listed != nullptr && !SharePeerUrl(*listed, all_[i].host_facts.value().member))
+      if (IsMisconfigured(members_[i])) continue;  // changing its settings back needs no rebuild
+      const Member* listed = FindIn(group.list, members_[i].member);
+      if (listed != nullptr && !SharePeerUrl(*listed, members_[i].host_facts.value().member))
         moved.push_back(i);
     }
     if (group.quorum == 1 || group.voters.size() - moved.size() >= group.quorum) return false;
@@ -208,39 +210,41 @@ class Assigner {
                " to rebuild the cluster at the new ones. After a rebuild, update the daemon's "
                "`endpoints`, restart it, and run `backup adopt`");
     for (const std::size_t i : decision_.With({Condition::kNotWorking}))
-      RefuseAll(i, all_[i].view.obstacles);
+      RefuseAll(i, members_[i].view.obstacles);
     return true;
   }
 
   void RefuseIfListening(const MemberFacts& gone) {
-    const auto hears = [&](const MemberFacts& each) {
+    const auto reaches_it = [&](const MemberFacts& each) {
       return HasAny(gone.member.peer_urls, each.view.listening);
     };
-    if (std::ranges::none_of(all_, hears)) return;
+    if (std::ranges::none_of(members_, reaches_it)) return;
     Refuse(gone.Label() + " would not be in the new cluster, but something is still listening on " +
                Join(gone.member.peer_urls, ","),
            "stop that etcd, or power off its host");
   }
 
-  bool AddObstaclesOf(std::size_t i) {
+  bool AddBlockersOf(std::size_t i) {
     if (RefusePortConflict(i) || RefuseMisconfigured(i)) return true;
-    if (decision_.members[i].condition != Condition::kWorking && RefuseIfCutOff(i)) return true;
-    return RefuseAll(i, all_[i].view.obstacles);
+    if (decision_.members[i].condition != Condition::kWorking && RefuseIfPartitioned(i))
+      return true;
+    return RefuseAll(i, members_[i].view.obstacles);
   }
 
   bool RefuseStart(std::size_t i) {
-    const MemberFacts& member = all_[i];
+    const MemberFacts& member = members_[i];
     const HostFacts& host_facts = member.host_facts.value();
     if (!host_facts.distribution.empty()) return RefuseAll(i, {ExplainManagedStart(host_facts)});
     if (member.readiness && RefuseAll(i, member.readiness->start)) return true;
-    // Without the leader that has known the member, a member that was set back can start.
-    const bool is_set_back = host_facts.end && host_facts.end->cause == machine::EndCause::kSetBack;
-    if (!host_facts.has_failed_start || is_set_back) return false;
+    // A rolled-back member can start once the leader that tracked its progress is gone.
+    const bool is_rolled_back =
+        host_facts.end && host_facts.end->cause == machine::EndCause::kSetBack;
+    if (!host_facts.has_failed_start || is_rolled_back) return false;
     // Only another start shows whether the operator has fixed the host or the settings.
     if (host_facts.end && NeedsOperator(host_facts.end->cause)) return false;
     if (IsLastExitExplained(member)) return false;
     const Remedy otherwise =
-        all_.size() == 1
+        members_.size() == 1
             ? Remedy(", or rebuild it with ", {"recover", {"--from-member", member.Label()}})
             : Remedy(" or, if the cluster has a quorum, run ",
                      {"member replace", {member.Label(), "--remote", "--force"}});
@@ -251,32 +255,32 @@ class Assigner {
   }
 
   bool RefuseReplacement(std::size_t i) {
-    if (const HostFacts& host_facts = all_[i].host_facts.value();
+    if (const HostFacts& host_facts = members_[i].host_facts.value();
         !host_facts.distribution.empty()) {
       return RefuseAll(i, {ExplainManagedReplacement(host_facts)});
     }
     for (const std::size_t other :
          decision_.With({Condition::kWorking, Condition::kNotWorking, Condition::kStopped})) {
-      const std::optional<Readiness>& readiness = all_[other].readiness;
+      const std::optional<Readiness>& readiness = members_[other].readiness;
       if (readiness && RefuseAll(i, readiness->login)) return true;
     }
-    const std::optional<Readiness>& readiness = all_[i].readiness;
+    const std::optional<Readiness>& readiness = members_[i].readiness;
     return readiness && RefuseAll(i, readiness->replace);
   }
 
   Remedy AdviseOnHost(const MemberFacts& member, const Remedy& otherwise) const {
     if (!options_.uses_ssh) return otherwise;
-    const std::string correct =
+    const std::string set_target =
         "set the SSH target with --host " + ShellWord(member.Label()) + "=SSH-TARGET";
-    // Such a host is probably running, so --gone is no first step.
+    // Such a host is probably running, so --gone is not suggested first.
     if (member.failure.Is(kHostLookupFailed)) {
-      return Remedy("make its name resolve (DNS or /etc/hosts), or " + correct + ". Otherwise, ")
+      return Remedy("make its name resolve (DNS or /etc/hosts), or " + set_target + ". Otherwise, ")
           .Then(otherwise);
     }
     if (!member.failure.Is(kNoEtcdOnHost)) {
-      return Remedy("fix SSH access, " + correct + ", or ").Then(otherwise);
+      return Remedy("fix SSH access, " + set_target + ", or ").Then(otherwise);
     }
-    const std::string wrong_host = "if this is the wrong host, " + correct;
+    const std::string wrong_host = "if this is the wrong host, " + set_target;
     // Removing a member needs a quorum.
     if (decision_.With({Condition::kWorking}).empty())
       return Remedy(wrong_host + ", or ").Then(otherwise);
@@ -284,7 +288,7 @@ class Assigner {
   }
 
   void RefuseUnknown(std::size_t i, const Remedy& remedy) {
-    const MemberFacts& member = all_[i];
+    const MemberFacts& member = members_[i];
     if (!member.host_facts) {
       Status unknown = member.failure.WithContext("the state of " + member.Label() + " is unknown");
       if (!survey_.has_workload) unknown = unknown.AndRemedy(AdviseOnHost(member, remedy));
@@ -301,21 +305,22 @@ class Assigner {
     }
   }
 
-  // Says why a member with whole data runs and does not work.
-  void Explain(std::size_t own) {
-    if (AddObstaclesOf(own)) return;
-    const MemberFacts& member = all_[own];
-    Indexes cut;
+  // Adds a blocker that explains why reads fail on a running member with intact data.
+  void ExplainNotWorking(std::size_t own) {
+    if (AddBlockersOf(own)) return;
+    const MemberFacts& member = members_[own];
+    Indexes unreachable;
     Indexes silent;
     for (const std::size_t i : decision_.With({Condition::kWorking, Condition::kNotWorking})) {
-      if (i != own && !HasAny(all_[i].member.peer_urls, member.view.listening)) cut.push_back(i);
-      if (survey_.LiveOf(all_[i]) == nullptr) silent.push_back(i);
+      if (i != own && !HasAny(members_[i].member.peer_urls, member.view.listening))
+        unreachable.push_back(i);
+      if (survey_.LiveOf(members_[i]) == nullptr) silent.push_back(i);
     }
     const LiveMember* live = survey_.LiveOf(member);
     const machine::EtcdSetup& setup = member.host_facts.value().setup;
-    if (!cut.empty()) {
+    if (!unreachable.empty()) {
       Refuse(member.Label() + " is running with intact data, but cannot reach the peer URL of " +
-                 survey_.LabelsOf(cut),
+                 survey_.LabelsOf(unreachable),
              AdviseOnNetwork(member.view));
     } else if (setup.end && NeedsOperator(setup.end->cause)) {
       Refuse(
@@ -334,7 +339,7 @@ class Assigner {
     const machine::EtcdSetup& setup = member.host_facts.value().setup;
     const std::string state =
         member.Label() + " is running with intact data, but is not responding";
-    // The findings have systemd's reason.
+    // The findings already show why systemd stopped it.
     if (IsLastExitExplained(member))
       return Refuse(state + " after a restart", "fix the cause of its last exit, shown above");
     const std::string failure = member.view.failure.message();
@@ -344,14 +349,14 @@ class Assigner {
                                   : "see `" + setup.log_command + "` on its host");
   }
 
-  // All members report an alarm of the cluster, and one line is enough.
+  // All members report a cluster-wide alarm, so duplicates are dropped.
   void RefuseFault(std::size_t i) {
-    const Status& fault = survey_.LiveOf(all_[i])->fault;
+    const Status& fault = survey_.LiveOf(members_[i])->fault;
     if (fault.ok() || !reported_faults_.insert(fault.message()).second) return;
-    Refuse(all_[i].Label() + " " + fault.cause(), fault.remedy());
+    Refuse(members_[i].Label() + " " + fault.cause(), fault.remedy());
   }
 
-  // An etcd keeps working on files that were deleted.
+  // etcd keeps serving from deleted files until it restarts.
   void RefuseIfFilesAreLost(const MemberFacts& member) {
     if (!member.host_facts || member.host_facts->data.state == DataState::kIntact ||
         member.host_facts->data.state == DataState::kUnknown) {
@@ -367,19 +372,19 @@ class Assigner {
   // A member that only waits for a quorum needs no explanation.
   void ExplainRunning(bool should_work) {
     for (const std::size_t i : decision_.With({Condition::kNotWorking})) {
-      const bool has_own_cause = IsCutOff(i) || IsMisconfigured(all_[i]);
-      if ((should_work || has_own_cause) && !HasMismatch()) Explain(i);
+      const bool has_own_cause = IsPartitioned(i) || IsMisconfigured(members_[i]);
+      if ((should_work || has_own_cause) && !HasMismatch()) ExplainNotWorking(i);
     }
     for (const std::size_t i : decision_.With({Condition::kWorking})) {
       if (!HasMismatch()) RefuseFault(i);
-      RefuseIfFilesAreLost(all_[i]);
-      AddObstaclesOf(i);
+      RefuseIfFilesAreLost(members_[i]);
+      AddBlockersOf(i);
     }
   }
 
   const ClusterSurvey& survey_;
   const DecisionOptions& options_;
-  const std::vector<MemberFacts>& all_;
+  const std::vector<MemberFacts>& members_;
   Decision& decision_;
   std::set<std::string> reported_faults_;
 };

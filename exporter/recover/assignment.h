@@ -1,4 +1,4 @@
-// The second half of Decide(): assigns an action to each member, or adds an obstacle if a problem
+// The second half of Decide(): assigns an action to each member, or adds a blocker if a problem
 // with its host or the network prevents that action. Does no I/O.
 #pragma once
 
@@ -17,7 +17,7 @@ Remedy AdviseOnEmptyHost(const MemberFacts& member);
 void PlanRepair(const ClusterSurvey& survey, const DecisionOptions& options,
                 const QuorumGroup& group, Decision& decision);
 
-// Sets `to_restore` for a rebuild or restore. An unreachable host is an obstacle unless it was
+// Sets `to_restore` for a rebuild or restore. An unreachable host is a blocker unless it was
 // declared gone, because its etcd could keep serving the old data. Manual restores and handovers
 // are exempt, since the operator stops those members.
 void PlanRestoreOfAll(const ClusterSurvey& survey, const DecisionOptions& options,

@@ -45,7 +45,7 @@ Result<bool> HasOtherDaemon(Files& files) {
 NextStep SuggestBackupSetup(Files& files, std::string_view workload,
                             const std::vector<std::string>& destination_arguments,
                             std::optional<std::uint64_t> replaced_cluster) {
-  // `init` would install a service on the operator's machine, which may not reach the pods.
+  // `init` would install a service on the operator's host, which may not reach the pods.
   if (workload.starts_with("statefulset/")) {
     const Invocation help{.command = "help", .arguments = {"statefulset"}};
     return {.text = Remedy("Install the chart again, with this destination and key: ", help)};

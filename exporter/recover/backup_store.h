@@ -1,5 +1,5 @@
-// The interface through which a recovery reads backups. DirectBackupStore (stored.h) reads them
-// from this host, and DaemonStore (daemon_store.h) through the daemon's pod or container.
+// The interface through which a recovery reads backups. DirectBackupStore (direct_store.h) reads
+// them from this host, and DaemonStore (daemon_store.h) through the daemon's pod or container.
 #pragma once
 
 #include <cstdint>

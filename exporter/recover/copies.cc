@@ -58,8 +58,8 @@ DataCopy CopyOfState(const BackupState& state, std::size_t index) {
   return copy;
 }
 
-// Only the log has the id of the cluster. A database without it belongs to the one cluster that
-// has members with the same ids.
+// Only the WAL has the cluster ID. Without one, it is inferred from copies with the same member
+// IDs, provided that they agree.
 void FindClusterId(const std::vector<DataCopy>& all, mvcc::HistorySummary& history) {
   std::set<std::uint64_t> clusters;
   for (const DataCopy& other : all) {
@@ -70,7 +70,7 @@ void FindClusterId(const std::vector<DataCopy>& all, mvcc::HistorySummary& histo
   if (clusters.size() == 1) history.cluster_id = *clusters.begin();
 }
 
-// nullptr: no recorded restore has made the cluster.
+// Returns the recorded restore that created the copy's cluster, or nullptr.
 const backup::RestoredCluster* FindRestore(const ClusterSurvey& survey, const DataCopy& copy) {
   for (const backup::RestoredCluster& each : survey.lineage.restores()) {
     if (copy.history.cluster_id == each.cluster_id) return &each;
@@ -78,11 +78,12 @@ const backup::RestoredCluster* FindRestore(const ClusterSurvey& survey, const Da
   return nullptr;
 }
 
-// A restore writes only entries of the first term, and a leader begins a later one.
-bool HasServed(const DataCopy& copy, const backup::RestoredCluster& made) {
+// Whether the restored cluster has had a quorum. A restore writes only entries of the first term,
+// so a later term implies an election.
+bool HasServed(const DataCopy& copy, const backup::RestoredCluster& restored) {
   if (copy.works || copy.state) return true;
   if (copy.history.log) return copy.history.log->last_term > datadir::kFirstTerm;
-  return made.revision != 0 && copy.history.revision > made.revision;
+  return restored.revision != 0 && copy.history.revision > restored.revision;
 }
 
 }  // namespace
@@ -117,13 +118,13 @@ std::vector<DataCopy> ListCopies(const ClusterSurvey& survey) {
 }
 
 bool IsSuccessor(const ClusterSurvey& survey, const DataCopy& later, const DataCopy& earlier) {
-  const backup::RestoredCluster* made = FindRestore(survey, later);
+  const backup::RestoredCluster* restored = FindRestore(survey, later);
   const std::optional<std::uint64_t>& old_id = earlier.history.cluster_id;
-  if (made == nullptr || !old_id || *old_id == made->cluster_id) return false;
-  if (!HasServed(later, *made)) return false;
-  const backup::RestoredCluster* made_earlier = FindRestore(survey, earlier);
-  return survey.lineage.AreRelated(made->cluster_id, *old_id) &&
-         (made_earlier == nullptr || made_earlier->at < made->at);
+  if (restored == nullptr || !old_id || *old_id == restored->cluster_id) return false;
+  if (!HasServed(later, *restored)) return false;
+  const backup::RestoredCluster* restored_earlier = FindRestore(survey, earlier);
+  return survey.lineage.AreRelated(restored->cluster_id, *old_id) &&
+         (restored_earlier == nullptr || restored_earlier->at < restored->at);
 }
 
 std::vector<RestoreSelector> ListSelectors(const BackupState& state) {

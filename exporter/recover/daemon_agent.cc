@@ -33,13 +33,13 @@ class DaemonAgent {
         return Open(request.cluster);
       case DaemonStep::kList: {
         ClusterSurvey found;
-        stored_.List(found);
-        stored_.AddLoss(found, env_.clock.Now());
+        store_.List(found);
+        store_.AddLoss(found, env_.clock.Now());
         return WriteRecord(
             StoreListing{found.states, found.empty_stores, found.lineage, found.loss});
       }
       case DaemonStep::kSample:
-        stored_.Sample(request.points, state);
+        store_.Sample(request.points, state);
         return WriteRecord(state);
       case DaemonStep::kFindDifference:
         return FindDifference(state);
@@ -83,7 +83,7 @@ class DaemonAgent {
     if (!found->backup) return WriteRecord(opened);
 
     ClusterSurvey survey;
-    stored_.AddLoss(survey, env_.clock.Now());
+    store_.AddLoss(survey, env_.clock.Now());
     opened.has_loss = survey.loss.has_value();
     const auto listing = backup::ListAbridged(env_.files, found->backup->directory)
                              .IgnoreError("the command that reads the backups reports it");
@@ -100,11 +100,11 @@ class DaemonAgent {
                             env_.files.ReadAll(file, std::numeric_limits<std::uint32_t>::max()));
     WARDEN_ASSIGN_OR_RETURN(const ParsedJson json, ParseJson(text));
     WARDEN_ASSIGN_OR_RETURN(const mvcc::Samples samples, ReadRecord<mvcc::Samples>(json));
-    return Json{{"revision", WriteValue(stored_.FindDifference(state, samples.records))}};
+    return Json{{"revision", WriteValue(store_.FindDifference(state, samples.records))}};
   }
 
-  // The command cannot ask the cluster again before it stops the members, so no key of a leader
-  // is kept.
+  // The command cannot query the cluster again before it stops the members, so this plan keeps no
+  // leader keys.
   Result<Json> CreatePlan(restore::PlanOptions wanted) {
     if (options_.cluster.backup) wanted.source.cluster = &options_.cluster;
     if (const auto quota = options_.cluster.quota_backend_bytes) {
@@ -116,7 +116,7 @@ class DaemonAgent {
       WARDEN_RETURN_IF_ERROR(link_.Send({{"file_follows", true}}));
       return link_.SendFile(*file);
     };
-    WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, stored_.CreatePlan(std::move(wanted), ""));
+    WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, store_.CreatePlan(std::move(wanted), ""));
     return Json{{"plan", DumpJson(restore::ToJson(plan))}};
   }
 
@@ -125,7 +125,7 @@ class DaemonAgent {
   LinkProgress progress_;
   const Env env_;
   Options options_;
-  DirectBackupStore stored_{options_, env_};
+  DirectBackupStore store_{options_, env_};
 };
 
 }  // namespace

@@ -29,8 +29,8 @@ Result<bool> DaemonClient::Connect(const workload::Workload& workload, const std
     return Status(Code::kFailedPrecondition, "it has etcd-warden " + connection_->version(),
                   "use the same version here");
   }
-  WARDEN_ASSIGN_OR_RETURN(const ParsedJson answer, Ask({.step = DaemonStep::kListClusters}));
-  WARDEN_ASSIGN_OR_RETURN(const auto list, ReadRecord<ConfiguredClusters>(answer));
+  WARDEN_ASSIGN_OR_RETURN(const ParsedJson response, Ask({.step = DaemonStep::kListClusters}));
+  WARDEN_ASSIGN_OR_RETURN(const auto list, ReadRecord<ConfiguredClusters>(response));
   const auto is_served = [&](const std::string& url) {
     return workload.Serves(url, true) || (daemon_.is_sidecar && machine::IsLoopbackUrl(url));
   };
@@ -73,10 +73,10 @@ std::vector<std::string> DaemonClient::CommandFor(const std::vector<std::string>
 }
 
 Result<restore::Plan> DaemonClient::CreatePlan(const restore::PlanOptions& wanted) {
-  WARDEN_ASSIGN_OR_RETURN(const ParsedJson answer,
+  WARDEN_ASSIGN_OR_RETURN(const ParsedJson response,
                           Ask({.step = DaemonStep::kPlan, .wanted = wanted}));
   WARDEN_ASSIGN_OR_RETURN(restore::Plan plan,
-                          restore::ParsePlan(FindString(answer, "plan").value_or("")));
+                          restore::ParsePlan(FindString(response, "plan").value_or("")));
   WARDEN_RETURN_IF_ERROR(wanted.on_verified(SnapshotFile()));
   if (!wanted.is_preview) plan.snapshot.file = SnapshotFile();
   return plan;

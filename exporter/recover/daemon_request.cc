@@ -37,18 +37,18 @@ void ListPlanFields(restore::PlanOptions& wanted, RecordFields& fields) {
   fields("destination", wanted.source.destination);
   fields("unproven", Named{wanted.source.fetch.unproven, UnprovenName, offsite::Unproven::kAccept});
   fields("is_preview", wanted.is_preview);
-  restore::PlanWishes& wishes = wanted.cluster;
-  fields("initial_cluster", wishes.initial_cluster);
-  fields("etcd_version", wishes.etcd_version);
-  fields("data_dirs", wishes.data_dirs.by_name);
-  fields("wal_dirs", wishes.wal_dirs.by_name);
-  fields("bump", Named{wishes.bump, BumpName, Bump::kGiven});
-  fields("bump_by", wishes.bump_by);
+  restore::PlanWishes& settings = wanted.cluster;
+  fields("initial_cluster", settings.initial_cluster);
+  fields("etcd_version", settings.etcd_version);
+  fields("data_dirs", settings.data_dirs.by_name);
+  fields("wal_dirs", settings.wal_dirs.by_name);
+  fields("bump", Named{settings.bump, BumpName, Bump::kGiven});
+  fields("bump_by", settings.bump_by);
   std::vector<SeenRevision> seen;
-  seen.reserve(wishes.seen.size());
-  for (const restore::RevisionPoint& each : wishes.seen) seen.push_back({each});
+  seen.reserve(settings.seen.size());
+  for (const restore::RevisionPoint& each : settings.seen) seen.push_back({each});
   fields("seen", seen);
-  if (fields.from() != nullptr) wishes.seen.assign(seen.begin(), seen.end());
+  if (fields.from() != nullptr) settings.seen.assign(seen.begin(), seen.end());
 }
 
 }  // namespace

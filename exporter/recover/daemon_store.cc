@@ -99,8 +99,8 @@ DaemonClient& DaemonStore::ClientAt(const std::string& place) {
 void DaemonStore::List(ClusterSurvey& survey) {
   std::vector<std::pair<std::string, StoreListing>> listings;
   for (const auto& client : clients_) {
-    const Result<ParsedJson> answer = client->Ask({.step = DaemonStep::kList});
-    const auto read = answer.ok() ? ReadRecord<StoreListing>(*answer) : answer.error();
+    const Result<ParsedJson> response = client->Ask({.step = DaemonStep::kList});
+    const auto read = response.ok() ? ReadRecord<StoreListing>(*response) : response.error();
     StoreListing listing = read.ok() ? *read : StoreListing();
     if (!read.ok()) listing.empty_stores.push_back({"", read.error()});
     listings.emplace_back(client->place(), std::move(listing));
@@ -114,9 +114,9 @@ void DaemonStore::List(ClusterSurvey& survey) {
 }
 
 void DaemonStore::Sample(const mvcc::SamplePoints& points, BackupState& state) {
-  const auto answer =
+  const auto response =
       ClientAt(state.daemon).Ask({.step = DaemonStep::kSample, .state = state, .points = points});
-  const auto sampled = answer.ok() ? ReadRecord<BackupState>(*answer) : answer.error();
+  const auto sampled = response.ok() ? ReadRecord<BackupState>(*response) : response.error();
   if (!sampled.ok()) return;  // without samples, the comparison says "unknown"
   state.history.samples = sampled->history.samples;
   state.history.auth = sampled->history.auth;
@@ -131,16 +131,16 @@ std::optional<std::int64_t> DaemonStore::FindDifference(
     return ClientAt(state.daemon)
         .Ask({.step = DaemonStep::kFindDifference, .state = state}, file.get());
   };
-  const Result<ParsedJson> answer = compare();
-  if (answer.ok()) return FindInteger(*answer, "revision");
+  const Result<ParsedJson> response = compare();
+  if (response.ok()) return FindInteger(*response, "revision");
   env_.progress.Note("RISK the data was not compared with the backups: " +
-                     answer.error().message());
+                     response.error().message());
   return std::nullopt;
 }
 
 Result<restore::Plan> DaemonStore::CreatePlan(restore::PlanOptions wanted,
                                               const std::string& daemon) {
-  // A file is on this machine.
+  // A snapshot file is on this host, so no daemon is needed.
   if (!recovery_point::NamesBackup(wanted.source.source)) {
     return restore::CreatePlan(std::move(wanted), env_);
   }
@@ -165,13 +165,13 @@ Result<restore::Plan> DaemonStore::CreatePlan(restore::PlanOptions wanted,
 }
 
 Status DaemonStore::Adopt(const restore::Plan& plan) {
-  return TellAll(
+  return SendToAll(
       DaemonStep::kAdopt, plan,
       {"after the restore, run ", {"backup adopt", {"--cluster-id", FormatId(plan.cluster.id)}}});
 }
 
 Status DaemonStore::RecordUndo(const restore::Plan& plan) {
-  return TellAll(DaemonStep::kUndo, plan, {"after the undo, run ", {"backup adopt"}});
+  return SendToAll(DaemonStep::kUndo, plan, {"after the undo, run ", {"backup adopt"}});
 }
 
 Result<std::string> DaemonStore::PinSource(const restore::Plan& plan) {
@@ -188,7 +188,7 @@ Result<std::string> DaemonStore::PinSource(const restore::Plan& plan) {
   return std::string();
 }
 
-Status DaemonStore::TellAll(DaemonStep step, const restore::Plan& plan, const Remedy& otherwise) {
+Status DaemonStore::SendToAll(DaemonStep step, const restore::Plan& plan, const Remedy& otherwise) {
   const DaemonRequest request{.step = step, .plan = DumpJson(restore::ToJson(plan))};
   Status failure;
   std::vector<std::string> places;

@@ -52,7 +52,7 @@ class DaemonStore final : public BackupStore {
  private:
   const DaemonClient& first() const { return *clients_.front(); }
   DaemonClient& ClientAt(const std::string& place);
-  Status TellAll(DaemonStep step, const restore::Plan& plan, const Remedy& otherwise);
+  Status SendToAll(DaemonStep step, const restore::Plan& plan, const Remedy& otherwise);
 
   const Env env_;
   std::vector<std::unique_ptr<DaemonClient>> clients_;  // never empty

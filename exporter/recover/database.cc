@@ -14,7 +14,7 @@
 namespace warden::recover {
 namespace {
 
-// The field numbers of authpb.User.
+// The fields of etcd's authpb.User that a login check needs.
 struct EtcdUser {
   std::string password_hash;
   bool is_root = false;
@@ -56,8 +56,8 @@ bool IsPasswordOf(const EtcdUser& user, const std::string& password) {
   return hash != nullptr && hash == user.password_hash;
 }
 
-// Empty without a client certificate.
-Result<std::string> ReadCertifiedUser(const Credentials& credentials, WallTime now) {
+// Returns the client certificate's common name, or an empty string without a certificate.
+Result<std::string> ReadCertificateUser(const Credentials& credentials, WallTime now) {
   if (credentials.certificate.empty()) return std::string();
   WARDEN_ASSIGN_OR_RETURN(const auto chain,
                           ParseCertificates(credentials.certificate, "the client certificate"));
@@ -82,12 +82,12 @@ Result<Database> Database::Open(Files& files, const Files::Path& path) {
 
 Status Database::CheckLogin(const Credentials& credentials, WallTime now,
                             const std::stop_token& stop) const {
-  WARDEN_ASSIGN_OR_RETURN(const std::string certified, ReadCertifiedUser(credentials, now));
+  WARDEN_ASSIGN_OR_RETURN(const std::string common_name, ReadCertificateUser(credentials, now));
   const bool has_password = !credentials.user.empty();
-  const std::string& wanted = has_password ? credentials.user : certified;
-  const bool uses_machines_certificate =
+  const std::string& wanted = has_password ? credentials.user : common_name;
+  const bool uses_host_certificate =
       !has_password && credentials.certificate.empty() && credentials.has_certificate;
-  if (!keys_.contents().auth_enabled || uses_machines_certificate) return {};
+  if (!keys_.contents().auth_enabled || uses_host_certificate) return {};
   const auto refuse = [](const std::string& cause) {
     return Status(Code::kUnauthenticated, "authentication is enabled in this data, and " + cause,
                   "configure a user who has the root role in this data, or pass --user NAME if "

@@ -18,11 +18,12 @@ using Copies = std::vector<const DataCopy*>;
 
 // Like mvcc::Contains, but if the contents cannot be compared, trusts the revision order within one
 // cluster. The guard then reports the copy as not compared.
-bool MayContain(const mvcc::HistorySummary& whole, const mvcc::HistorySummary& part) {
-  const mvcc::Answer answer = mvcc::Contains(whole, part);
-  if (answer != mvcc::Answer::kUnknown) return answer == mvcc::Answer::kYes;
-  const mvcc::Answer is_same = mvcc::IsSameCluster(whole, part);
-  return is_same == mvcc::Answer::kYes || (is_same == mvcc::Answer::kUnknown && whole.cluster_id);
+bool MayContain(const mvcc::HistorySummary& superset, const mvcc::HistorySummary& subset) {
+  const mvcc::Answer contains = mvcc::Contains(superset, subset);
+  if (contains != mvcc::Answer::kUnknown) return contains == mvcc::Answer::kYes;
+  const mvcc::Answer is_same = mvcc::IsSameCluster(superset, subset);
+  return is_same == mvcc::Answer::kYes ||
+         (is_same == mvcc::Answer::kUnknown && superset.cluster_id);
 }
 
 class Decider {
@@ -109,7 +110,7 @@ class Decider {
                    " accept writes in two separate clusters");
       return true;
     }
-    std::string doubt;
+    std::string conflict;
     for (const QuorumGroup& group : groups_) {
       const auto missing = std::ranges::find_if(
           current_, [&](const DataCopy* copy) { return !Keeps(group, *copy); });
@@ -117,13 +118,13 @@ class Decider {
         Repair(group);
         return true;
       }
-      if (has_writes(group) && doubt.empty()) doubt = DescribeDoubt(group, **missing);
+      if (has_writes(group) && conflict.empty()) conflict = DescribeConflict(group, **missing);
     }
-    if (!doubt.empty()) AskForChoice(doubt);
-    return !doubt.empty();
+    if (!conflict.empty()) AskForChoice(conflict);
+    return !conflict.empty();
   }
 
-  std::string DescribeDoubt(const QuorumGroup& group, const DataCopy& missing) const {
+  std::string DescribeConflict(const QuorumGroup& group, const DataCopy& missing) const {
     Indexes lacking;
     for (const DataCopy* voter : group.voters) {
       if (voter != &missing && !MayContain(voter->history, missing.history)) {
@@ -163,7 +164,7 @@ class Decider {
   // Whether `copy` is a later timeline than `other` in the same store. If the cluster reached
   // revision 100, was rolled back to 50 and then reached 60, the backup at 100 does not contain the
   // one at 60.
-  bool HasFollowed(const DataCopy& copy, const DataCopy& other) const {
+  bool IsLaterTimeline(const DataCopy& copy, const DataCopy& other) const {
     return copy.state && other.state && copy.state < other.state && copy.history.has_writes() &&
            survey_.states[*copy.state].Place() == survey_.states[*other.state].Place() &&
            mvcc::Contains(other.history, copy.history) == mvcc::Answer::kUnknown;
@@ -175,7 +176,7 @@ class Decider {
   std::vector<DataCopy> FindNewestCopies() const {
     std::vector<DataCopy> usable;
     for (const DataCopy* copy : current_) {
-      if (auto part = UsablePart(*copy)) usable.push_back(*std::move(part));
+      if (auto subset = UsablePart(*copy)) usable.push_back(*std::move(subset));
     }
     std::ranges::stable_sort(usable, std::greater(), [&](const DataCopy& each) {
       const bool is_voter = each.member && !all_[*each.member].member.is_learner;
@@ -186,7 +187,7 @@ class Decider {
     for (DataCopy& copy : usable) {
       if (copy.member && !copy.history.has_writes()) continue;
       const auto has_it = [&](const DataCopy& other) {
-        return MayContain(other.history, copy.history) && !HasFollowed(copy, other);
+        return MayContain(other.history, copy.history) && !IsLaterTimeline(copy, other);
       };
       if (std::ranges::any_of(newest, has_it)) continue;
       std::erase_if(newest, [&](const DataCopy& other) {
@@ -214,7 +215,7 @@ class Decider {
       const auto own = std::ranges::find(copies_, std::optional(i), &DataCopy::member);
       const bool is_wanted = options_.from_member.empty()
                                  ? own == copies_.end() || !is_superseded(*own)
-                                 : member.Label() == options_.from_member;  // typed: a name
+                                 : member.Label() == options_.from_member;
       if (is_wanted) damaged.push_back(i);
     }
     std::ranges::stable_sort(damaged, std::greater(), [&](std::size_t i) {
@@ -276,7 +277,7 @@ class Decider {
         .WithRemedy(remedy);
   }
 
-  void AskForChoice(const std::string& doubt) {
+  void AskForChoice(const std::string& conflict) {
     std::vector<DataCopy> offered = FindNewestCopies();
     for (const QuorumGroup& group : groups_) {
       const auto is_voter = [&](const DataCopy& each) {
@@ -290,7 +291,7 @@ class Decider {
       choices.push_back("`" + copy.choice + "` (" + copy.name + " has " +
                         copy.DescribeState(survey_) + ")");
     }
-    Refuse("cannot tell which data is current: " + doubt,
+    Refuse("cannot tell which data is current: " + conflict,
            "choose a recovery source: " + Join(choices, " or "));
   }
 
@@ -344,7 +345,7 @@ class Decider {
 
   // Takes the new cluster's members from the newest member lists of these copies. A configured
   // endpoint without data may have joined later, so it is included: a backup that lists m1 and m2
-  // is also restored to a wiped m3. Returns false if there is an obstacle.
+  // is also restored to a wiped m3. Returns false if there is a blocker.
   bool ChooseMembers(const std::vector<DataCopy>& sources) {
     Members list;
     for (const DataCopy& source : sources) {
@@ -369,11 +370,12 @@ class Decider {
     AddReason("You selected the data to restore.");
     std::vector<DataCopy> newest = FindNewestCopies();
     // A cluster that was bootstrapped again took its members from settings, which may be stale.
-    const auto began_again = [&](const DataCopy& each) {
+    const auto was_bootstrapped_again = [&](const DataCopy& each) {
       return each.member && all_[*each.member].host_facts &&
              all_[*each.member].host_facts->data.began_empty;
     };
-    if (!std::ranges::all_of(newest, began_again)) std::erase_if(newest, began_again);
+    if (!std::ranges::all_of(newest, was_bootstrapped_again))
+      std::erase_if(newest, was_bootstrapped_again);
     if (ChooseMembers(newest)) decision_.strategy = Strategy::kRestore;
   }
 
@@ -429,7 +431,7 @@ class Decider {
     std::vector<Status> failures;
     for (const BackupState& state : survey_.states) failures.push_back(state.failure);
     for (const MemberFacts& member : all_) failures.push_back(ExplainUnusable(member));
-    for (const UnusableStore& place : survey_.empty_stores) failures.push_back(place.failure);
+    for (const UnusableStore& store : survey_.empty_stores) failures.push_back(store.failure);
     const auto failure = std::ranges::find(failures, false, &Status::ok);
     if (failure != failures.end()) return Refuse(*failure);
     Refuse("no member has usable data, and no backup was found",

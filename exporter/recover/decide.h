@@ -65,7 +65,7 @@ struct Decision {
   Strategy strategy = Strategy::kNone;
   std::vector<MemberAssessment> members = {};  // in the order of ClusterSurvey::members
   std::vector<std::string> reasons = {};
-  // Problems that the strategy does not solve, each with a remedy. Any obstacle makes the command
+  // Problems that the strategy does not solve, each with a remedy. Any blocker makes the command
   // fail, although a repair of the other members may still run first.
   std::vector<Status> obstacles = {};
   Indexes to_start = {};
@@ -85,7 +85,7 @@ struct Decision {
   Indexes With(std::initializer_list<Condition> conditions) const;
 };
 
-// A refusal is returned as kNone with at least one obstacle.
+// A refusal is returned as kNone with at least one blocker.
 Decision Decide(const ClusterSurvey& survey, const DecisionOptions& options);
 
 }  // namespace warden::recover

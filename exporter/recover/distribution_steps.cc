@@ -20,23 +20,23 @@ class RestoreSteps {
  public:
   RestoreSteps(std::string distribution, const std::vector<MemberFacts>& members,
                Files::Path snapshot, const std::string& id)
-      : name_(std::move(distribution)),
-        all_(members),
+      : distribution_(std::move(distribution)),
+        members_(members),
         first_(members.front()),
         others_(members.begin() + 1, members.end()),
         snapshot_(std::move(snapshot)),
         directory_(ShellWord(snapshot_.parent_path().string())),
-        aside_(".pre-restore-" + id) {}
+        aside_suffix_(".pre-restore-" + id) {}
 
   std::vector<NextStep> List() && {
-    const bool is_here = first_.host_facts && first_.host.empty();
-    if (!is_here && name_ != machine::kTalos) {
+    const bool is_local = first_.host_facts && first_.host.empty();
+    if (!is_local && distribution_ != machine::kTalos) {
       Add("Copy the directory " + directory_ + " to the same path on " + first_.Label() + ".");
     }
-    if (name_ == machine::kK3s || name_ == machine::kRke2) AddRancher();
-    if (name_ == machine::kK0s) AddK0s();
-    if (name_ == machine::kOpenShift) AddOpenShift();
-    if (name_ == machine::kTalos) AddTalos();
+    if (distribution_ == machine::kK3s || distribution_ == machine::kRke2) AddRancher();
+    if (distribution_ == machine::kK0s) AddK0s();
+    if (distribution_ == machine::kOpenShift) AddOpenShift();
+    if (distribution_ == machine::kTalos) AddTalos();
     return std::move(steps_);
   }
 
@@ -44,17 +44,17 @@ class RestoreSteps {
   void Add(const std::string& text, const std::string& command = "") {
     steps_.push_back({text, command});
   }
-  void On(const MemberFacts& member, const std::string& command) {
+  void AddCommand(const MemberFacts& member, const std::string& command) {
     Add("On " + member.Label() + ": ", command);
   }
-  void Do(const MemberFacts& member, const std::string& task) {
+  void AddInstruction(const MemberFacts& member, const std::string& task) {
     Add("For " + member.Label() + ", " + task);
   }
   // Moves the contents, because the directory can be a mount point or a symlink to another disk.
   // That includes lost+found: etcd restores only into an empty directory.
   std::string MoveAside(const Files::Path& from, const Files::Path& beside) const {
     const std::string path = ShellWord(from.string());
-    const std::string aside = ShellWord(beside.string() + aside_);
+    const std::string aside = ShellWord(beside.string() + aside_suffix_);
     return "mkdir -p -m 700 " + aside + " && ( test ! -e " + path + " || find -H " + path +
            " -mindepth 1 -maxdepth 1 -exec mv -t " + aside + " {} + )";
   }
@@ -66,68 +66,75 @@ class RestoreSteps {
 
   Files::Path DataDirOf(const MemberFacts& member) const {
     if (member.host_facts) return member.host_facts->data_dir;
-    return name_ == machine::kK0s ? "/var/lib/k0s/etcd"
-                                  : "/var/lib/rancher/" + name_ + "/server/db/etcd";
+    return distribution_ == machine::kK0s ? "/var/lib/k0s/etcd"
+                                          : "/var/lib/rancher/" + distribution_ + "/server/db/etcd";
   }
   std::string UnitOf(const MemberFacts& member) const {
     if (member.host_facts) return ShellWord(member.host_facts->source);
-    if (name_ == machine::kK0s) return "k0scontroller.service";
-    return name_ == machine::kRke2 ? "rke2-server.service" : "k3s.service";
+    if (distribution_ == machine::kK0s) return "k0scontroller.service";
+    return distribution_ == machine::kRke2 ? "rke2-server.service" : "k3s.service";
   }
 
-  // The server refuses a reset while it has the address of another server, and looks for the file
-  // in its own bucket if it has one.
+  // The server refuses a reset while --server is set, and looks for the snapshot in S3 if that is
+  // configured, so the command overrides both.
   void AddRancher() {
-    const bool is_rke2 = name_ == machine::kRke2;
-    for (const MemberFacts& each : all_) {
-      On(each, "systemctl stop " + UnitOf(each) + (is_rke2 ? " && rke2-killall.sh" : ""));
+    const bool is_rke2 = distribution_ == machine::kRke2;
+    for (const MemberFacts& each : members_) {
+      AddCommand(each, "systemctl stop " + UnitOf(each) + (is_rke2 ? " && rke2-killall.sh" : ""));
     }
     const Files::Path top = DataDirOf(first_).parent_path().parent_path().parent_path();
-    Do(first_, "add the flags and variables of " + UnitOf(first_) + " to `" + name_ +
-                   " server` in the next command, if it has any. A new host also needs --token "
-                   "with the token of the old cluster.");
-    On(first_, name_ + " server --cluster-reset --cluster-reset-restore-path=" +
-                   ShellWord(snapshot_.string()) + " --data-dir=" + ShellWord(top.string()) +
-                   " --etcd-s3=false --server=" + ThenStart(first_));
+    AddInstruction(first_,
+                   "add the flags and variables of " + UnitOf(first_) + " to `" + distribution_ +
+                       " server` in the next command, if it has any. A new host also needs --token "
+                       "with the token of the old cluster.");
+    AddCommand(first_, distribution_ + " server --cluster-reset --cluster-reset-restore-path=" +
+                           ShellWord(snapshot_.string()) +
+                           " --data-dir=" + ShellWord(top.string()) +
+                           " --etcd-s3=false --server=" + ThenStart(first_));
     for (const MemberFacts& each : others_) {
-      Do(each, "check that its settings have the token and `server: https://" +
-                   config::Format({NodeAddressOf(first_), is_rke2 ? kRke2Port : kK3sPort}) +
-                   "` or a load balancer. Without a server, it bootstraps an empty cluster.");
+      AddInstruction(each,
+                     "check that its settings have the token and `server: https://" +
+                         config::Format({NodeAddressOf(first_), is_rke2 ? kRke2Port : kK3sPort}) +
+                         "` or a load balancer. Without a server, it bootstraps an empty cluster.");
       const Files::Path database = DataDirOf(each).parent_path();
-      On(each, MoveAside(database, database) + ThenStart(each));
+      AddCommand(each, MoveAside(database, database) + ThenStart(each));
     }
   }
 
-  // `k0s restore` reads an archive with the snapshot and the configuration. It leaves the
-  // certificates of the machine as they are if the archive has none.
+  // `k0s restore` reads a tar archive with the snapshot and the configuration. It keeps the host's
+  // certificates if the archive has none.
   void AddK0s() {
     const auto top = [&](const MemberFacts& each) { return DataDirOf(each).parent_path(); };
     const auto flag = [&](const MemberFacts& each) {
       return " --data-dir=" + ShellWord(top(each).string());
     };
-    for (const MemberFacts& each : all_) On(each, "systemctl stop " + UnitOf(each));
-    Do(first_, "copy its configuration, usually /etc/k0s/k0s.yaml, to k0s.yaml in " + directory_ +
-                   ". If it has none, write the output of `k0s config create` there.");
-    On(first_,
-       "cd " + directory_ + " && tar -czf k0s.tar.gz k0s.yaml " + snapshot_.filename().string());
-    On(first_, MoveAside(DataDirOf(first_), top(first_)) + " && cd " + directory_ +
-                   " && k0s restore" + flag(first_) + " --config-out=restored.yaml k0s.tar.gz" +
-                   ThenStart(first_));
+    for (const MemberFacts& each : members_) AddCommand(each, "systemctl stop " + UnitOf(each));
+    AddInstruction(first_, "copy its configuration, usually /etc/k0s/k0s.yaml, to k0s.yaml in " +
+                               directory_ +
+                               ". If it has none, write the output of `k0s config create` there.");
+    AddCommand(first_, "cd " + directory_ + " && tar -czf k0s.tar.gz k0s.yaml " +
+                           snapshot_.filename().string());
+    AddCommand(first_, MoveAside(DataDirOf(first_), top(first_)) + " && cd " + directory_ +
+                           " && k0s restore" + flag(first_) +
+                           " --config-out=restored.yaml k0s.tar.gz" + ThenStart(first_));
     for (const MemberFacts& each : others_) {
-      On(each, MoveAside(DataDirOf(each), top(each)) + " && k0s reset" + flag(each));
-      Do(each, "if " + ShellWord(DataDirOf(each).string()) +
-                   " was a mount point or a symlink, set it up again: the reset removes it.");
-      Do(each, "make a token on " + first_.Label() + " with `k0s token create --role=controller" +
-                   flag(first_) +
-                   "`. Then install the controller as before, with this token in --token-file.");
+      AddCommand(each, MoveAside(DataDirOf(each), top(each)) + " && k0s reset" + flag(each));
+      AddInstruction(each,
+                     "if " + ShellWord(DataDirOf(each).string()) +
+                         " was a mount point or a symlink, set it up again: the reset removes it.");
+      AddInstruction(
+          each, "make a token on " + first_.Label() + " with `k0s token create --role=controller" +
+                    flag(first_) +
+                    "`. Then install the controller as before, with this token in --token-file.");
     }
   }
 
   void AddOpenShift() {
-    Do(first_, "put the file static_kuberesources_*.tar.gz of a run of cluster-backup.sh into " +
-                   directory_ + ". It must be of the same release of OpenShift as the state.");
-    for (const MemberFacts& each : all_) On(each, "/usr/local/bin/disable-etcd.sh");
-    On(first_, "/usr/local/bin/cluster-restore.sh " + directory_);
+    AddInstruction(
+        first_, "put the file static_kuberesources_*.tar.gz of a run of cluster-backup.sh into " +
+                    directory_ + ". It must be of the same release of OpenShift as the state.");
+    for (const MemberFacts& each : members_) AddCommand(each, "/usr/local/bin/disable-etcd.sh");
+    AddCommand(first_, "/usr/local/bin/cluster-restore.sh " + directory_);
     const std::string patch =
         R"(oc patch etcd/cluster --type=merge -p '{"spec":{"unsupportedConfigOverrides":)";
     Add("When the API responds: ",
@@ -142,9 +149,9 @@ class RestoreSteps {
     };
     Add("The reset deletes the old data and all else on the partition EPHEMERAL, also backups that "
         "a pod keeps there. Leave it out for a new node.");
-    for (const MemberFacts& each : all_) {
-      Add("Here, to keep its old database: ",
-          talosctl(each) + " cp /var/lib/etcd/member/snap/db " + ShellWord(each.Label() + aside_));
+    for (const MemberFacts& each : members_) {
+      Add("Here, to keep its old database: ", talosctl(each) + " cp /var/lib/etcd/member/snap/db " +
+                                                  ShellWord(each.Label() + aside_suffix_));
       Add("On Talos 1.14 or later, wipe EPHEMERAL,ETCD in the next step if this shows the type "
           "partition: ",
           talosctl(each) + " get volumestatus ETCD");
@@ -159,13 +166,13 @@ class RestoreSteps {
   static constexpr std::uint16_t kK3sPort = 6443;
   static constexpr std::uint16_t kRke2Port = 9345;
 
-  const std::string name_;
-  const std::vector<MemberFacts>& all_;
+  const std::string distribution_;
+  const std::vector<MemberFacts>& members_;
   const MemberFacts& first_;
   const std::vector<MemberFacts> others_;
   const Files::Path snapshot_;
   const std::string directory_;
-  const std::string aside_;
+  const std::string aside_suffix_;
   std::vector<NextStep> steps_;
 };
 

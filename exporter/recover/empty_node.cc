@@ -93,9 +93,9 @@ Result<FilesPreview> EmptyNodeSteps::PreviewFiles(remote::Link& link) const {
     return Refusal("the node has the CA certificate of another cluster",
                    "if that cluster no longer needs it, run `kubeadm reset` there");
   }
-  for (const char* program : {"systemctl", "kubectl"}) {
-    if (FindProgram(program)) continue;
-    return Refusal(std::string(program) + " is not in PATH",
+  for (const char* binary : {"systemctl", "kubectl"}) {
+    if (FindProgram(binary)) continue;
+    return Refusal(std::string(binary) + " is not in PATH",
                    {"prepare the node as described in ", {"help", {"lost-control-plane"}}});
   }
   const std::vector<std::string> absent = host_files::ListAbsentMounts(env.files, entries);

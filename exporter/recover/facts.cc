@@ -44,7 +44,7 @@ const Entry* FindListed(const std::vector<Entry>& list, const Member& member, Pr
   const Entry* at_address = nullptr;
   for (const Entry& entry : list) {
     const Member& each = std::invoke(project, entry);
-    // A copied data directory brings its id along, to a host with another name and address.
+    // A copied data directory has the same member ID on a host with another name and address.
     const bool has_id = member.id != 0 && each.id == member.id;
     if (has_id && (each.name == member.name || SharePeerUrl(each, member))) return &entry;
     if (at_address == nullptr && SharePeerUrl(each, member)) at_address = &entry;
@@ -152,7 +152,7 @@ void HostFacts::ListFields(RecordFields& fields) {
 
 void LiveMember::ListFields(RecordFields& fields) {
   fields("member", member);
-  fields("answers", answers);
+  fields("answers", responds);
   fields("works", works);
   fields("revision", revision);
   fields("fault", fault);

@@ -121,7 +121,7 @@ struct HostFacts {
 
 struct LiveMember {
   Member member;
-  bool answers = false;
+  bool responds = false;
   bool works = false;  // see diagnosis::MemberVerdict::works()
   std::int64_t revision = 0;
   Status fault;

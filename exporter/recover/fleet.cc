@@ -19,9 +19,9 @@ Result<std::unique_ptr<AgentPool>> AgentPool::Create(const Options& options, std
   auto agents = std::make_unique<AgentPool>(options, std::move(version), env);
   agents->survey_.has_workload = options.workload != nullptr;
   if (!options.workload) {
-    WARDEN_ASSIGN_OR_RETURN(agents->program_, remote::OwnProgram::Read(env.files));
+    WARDEN_ASSIGN_OR_RETURN(agents->binary_, remote::OwnProgram::Read(env.files));
   }
-  // Each machine finds its own certificates unless the operator has named some.
+  // Each host finds its own certificates unless the operator has specified some.
   etcd::ClusterOptions access = etcd::OptionsOf(options.cluster);
   const bool has_certificate = !access.tls.cert_file.empty();
   if (!options.is_cluster_named) access.tls = {};
@@ -55,12 +55,12 @@ std::vector<std::string> AgentPool::Transcript() const {
 
 Result<std::optional<machine::WorkloadEtcd>> AgentPool::StartAgent(std::size_t index) {
   const std::string& host = member(index).host;
-  // An agent can wait for the whole time limit without a word.
-  const Milliseconds patience = options_.timeout + 2 * remote::kSilenceMax;
+  // An agent may wait for the whole timeout without reporting progress.
+  const Milliseconds idle_timeout = options_.timeout + 2 * remote::kSilenceMax;
   if (!options_.workload) {
     WARDEN_ASSIGN_OR_RETURN(
         connections_[index],
-        remote::Connection::Open({host, options_.ssh_config}, program_, patience));
+        remote::Connection::Open({host, options_.ssh_config}, binary_, idle_timeout));
     if (connections_[index]->version() == version_) return std::optional<machine::WorkloadEtcd>();
     return Refusal(
         "this etcd-warden binary cannot run there, and the installed one is a different version");
@@ -74,13 +74,13 @@ Result<std::optional<machine::WorkloadEtcd>> AgentPool::StartAgent(std::size_t i
   }
   helper.command.emplace_back(remote::kAgentCommand);
   WARDEN_ASSIGN_OR_RETURN(connections_[index],
-                          remote::Connection::Start(std::move(helper.command), patience));
+                          remote::Connection::Start(std::move(helper.command), idle_timeout));
   if (connections_[index]->version() == version_) return std::optional(std::move(helper.etcd));
   return Refusal("the image has etcd-warden " + connections_[index]->version(),
                  "use the same version here, or specify another image with --image");
 }
 
-Result<std::string> AgentPool::AnswerAgent(std::size_t index, const ParsedJson& head) {
+Result<std::string> AgentPool::HandleAgentRequest(std::size_t index, const ParsedJson& head) {
   if (const ParsedJson* command = FindField(head, "format")) {
     WARDEN_ASSIGN_OR_RETURN(const Invocation invocation, ReadRecord<Invocation>(*command));
     const MutexLock lock(mutex_);
@@ -133,13 +133,13 @@ Status AgentPool::Connect(std::size_t index) {
   facts.member.name = identity.member.name;
   facts.is_gone = std::ranges::count(options_.gone, facts.Label()) > 0;
   if (facts.is_gone) return {Code::kUnavailable, "it is declared gone"};
-  // The machine has shown that it has this member, so it gets the credentials.
+  // The credentials are sent only now that the host is known to have this member.
   const AgentRequest open{.step = Step::kOpen,
                           .member = facts.member,
                           .credentials = credentials,
                           .timeout = options_.timeout};
-  WARDEN_ASSIGN_OR_RETURN(const ParsedJson answer, Exchange(index, open, Call()));
-  WARDEN_ASSIGN_OR_RETURN(facts.host_facts, ReadRecord<HostFacts>(answer));
+  WARDEN_ASSIGN_OR_RETURN(const ParsedJson response, Exchange(index, open, Call()));
+  WARDEN_ASSIGN_OR_RETURN(facts.host_facts, ReadRecord<HostFacts>(response));
   const Member& own = facts.host_facts->member;
   if (facts.member.id == 0) facts.member.peer_urls = own.peer_urls;
   if (!own.client_urls.empty()) facts.member.client_urls = own.client_urls;
@@ -306,7 +306,7 @@ Result<ParsedJson> AgentPool::Exchange(std::size_t index, const AgentRequest& re
       });
       continue;
     }
-    const Result<std::string> output = AnswerAgent(index, message->head);
+    const Result<std::string> output = HandleAgentRequest(index, message->head);
     status = output.ok() ? link.Send({{"output", *output}}) : link.SendFailure(output.error());
   }
   return connection.Explain(status);

@@ -65,10 +65,10 @@ class AgentPool {
   Result<ParsedJson> Ask(std::size_t index, AgentRequest request) {
     return Ask(index, std::move(request), Call());
   }
-  template <typename Answer>
-  Result<Answer> AskFor(std::size_t index, AgentRequest request) {
-    WARDEN_ASSIGN_OR_RETURN(const ParsedJson answer, Ask(index, std::move(request)));
-    return ReadRecord<Answer>(answer);
+  template <typename Response>
+  Result<Response> AskFor(std::size_t index, AgentRequest request) {
+    WARDEN_ASSIGN_OR_RETURN(const ParsedJson response, Ask(index, std::move(request)));
+    return ReadRecord<Response>(response);
   }
 
   // Runs the action for all members concurrently and waits. The error combines all failures.
@@ -92,7 +92,7 @@ class AgentPool {
       WARDEN_EXCLUDES(mutex_);
   WaitNotice AnnounceWait(std::size_t index, const char* task);
   Status Connect(std::size_t index) WARDEN_EXCLUDES(mutex_);
-  Result<std::string> AnswerAgent(std::size_t index, const ParsedJson& head)
+  Result<std::string> HandleAgentRequest(std::size_t index, const ParsedJson& head)
       WARDEN_EXCLUDES(mutex_);
   Result<ParsedJson> Exchange(std::size_t index, const AgentRequest& request, const Call& call);
   // Returns the line if it is a step that was not shown.
@@ -102,7 +102,7 @@ class AgentPool {
   const Options& options_;
   const std::string version_;
   const Env env_;
-  remote::OwnProgram program_;
+  remote::OwnProgram binary_;
   Credentials credentials_;
   ClusterSurvey survey_;
   std::vector<std::unique_ptr<remote::Connection>> connections_;

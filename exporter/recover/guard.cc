@@ -20,12 +20,12 @@ class Guard {
         copies_(ListCopies(survey)) {}
 
   std::vector<Loss> Run() && {
-    std::vector<mvcc::Answer> answers;
-    std::vector<mvcc::HistorySummary> kept_whole;
+    std::vector<mvcc::Answer> verdicts;
+    std::vector<mvcc::HistorySummary> fully_kept;
     for (const DataCopy& copy : copies_) {
-      answers.push_back(IsKept(copy));
-      if (answers.back() == mvcc::Answer::kYes && !LosesUnconfirmed(copy)) {
-        kept_whole.push_back(copy.history);
+      verdicts.push_back(IsKept(copy));
+      if (verdicts.back() == mvcc::Answer::kYes && !LosesUnconfirmed(copy)) {
+        fully_kept.push_back(copy.history);
       }
     }
     for (std::size_t i = 0; i < copies_.size(); ++i) {
@@ -35,11 +35,11 @@ class Guard {
         return mvcc::Contains(other, copy.history) == mvcc::Answer::kYes &&
                !mvcc::DropsUnconfirmed(other, copy.history);
       };
-      if (answers[i] == mvcc::Answer::kUnknown && std::ranges::none_of(kept_whole, has_it)) {
+      if (verdicts[i] == mvcc::Answer::kUnknown && std::ranges::none_of(fully_kept, has_it)) {
         ReportUncompared(copy);
       }
-      if (answers[i] == mvcc::Answer::kNo) ReportLost(copy, answers);
-      if (answers[i] == mvcc::Answer::kYes && LosesUnconfirmed(copy)) ReportUnconfirmed(copy);
+      if (verdicts[i] == mvcc::Answer::kNo) ReportLost(copy, verdicts);
+      if (verdicts[i] == mvcc::Answer::kYes && LosesUnconfirmed(copy)) ReportUnconfirmed(copy);
     }
     for (std::size_t i = 0; i < survey_.members.size(); ++i) ReportUnsalvaged(i);
     if (kept_.kind == KeptData::Kind::kSnapshot) ReportDataWithoutRevisions();
@@ -50,20 +50,20 @@ class Guard {
  private:
   // The part of a copy that must survive. If the members continue, Raft may drop uncommitted
   // entries as usual, so those do not count.
-  mvcc::HistorySummary Counted(const DataCopy& copy) const {
+  mvcc::HistorySummary RequiredHistory(const DataCopy& copy) const {
     return kept_.kind == KeptData::Kind::kSnapshot ? copy.history
                                                    : copy.history.WithoutUnconfirmed();
   }
 
-  mvcc::Answer AskHolders(const mvcc::HistorySummary& part) const {
-    std::set<mvcc::Answer> answers;
+  mvcc::Answer HoldersContain(const mvcc::HistorySummary& part) const {
+    std::set<mvcc::Answer> verdicts;
     for (const DataCopy& holder : kept_.holders)
-      answers.insert(mvcc::Contains(holder.history, part));
-    if (kept_.kind == KeptData::Kind::kWorking && answers.contains(mvcc::Answer::kYes)) {
+      verdicts.insert(mvcc::Contains(holder.history, part));
+    if (kept_.kind == KeptData::Kind::kWorking && verdicts.contains(mvcc::Answer::kYes)) {
       return mvcc::Answer::kYes;
     }
-    if (answers.contains(mvcc::Answer::kNo)) return mvcc::Answer::kNo;
-    return answers.contains(mvcc::Answer::kUnknown) ? mvcc::Answer::kUnknown : mvcc::Answer::kYes;
+    if (verdicts.contains(mvcc::Answer::kNo)) return mvcc::Answer::kNo;
+    return verdicts.contains(mvcc::Answer::kUnknown) ? mvcc::Answer::kUnknown : mvcc::Answer::kYes;
   }
 
   mvcc::Answer IsKept(const DataCopy& copy) const {
@@ -75,12 +75,13 @@ class Guard {
     if (!copy.member && std::ranges::any_of(kept_.holders, is_restored)) return mvcc::Answer::kYes;
     const bool is_holder =
         copy.member && std::ranges::count(kept_.holders, copy.member, &DataCopy::member) > 0;
-    return kept_.kind == KeptData::Kind::kWorking && is_holder ? mvcc::Answer::kYes
-                                                               : AskHolders(Counted(copy));
+    return kept_.kind == KeptData::Kind::kWorking && is_holder
+               ? mvcc::Answer::kYes
+               : HoldersContain(RequiredHistory(copy));
   }
 
   // Whether an earlier restore discarded this timeline, and the copy has not changed since.
-  bool IsGivenUp(const DataCopy& copy) const {
+  bool IsAbandoned(const DataCopy& copy) const {
     const bool is_older = newest_.works || (copy.changed && copy.changed <= newest_.changed);
     return !copy.works && is_older && IsSuccessor(survey_, newest_, copy);
   }
@@ -94,23 +95,23 @@ class Guard {
   }
 
   bool IsLostLiveMember(std::size_t i, const DataCopy& like,
-                        const std::vector<mvcc::Answer>& answers) const {
+                        const std::vector<mvcc::Answer>& verdicts) const {
     const DataCopy& copy = copies_[i];
-    return answers[i] == mvcc::Answer::kNo && copy.works && copy.member && !copy.is_outvoted &&
+    return verdicts[i] == mvcc::Answer::kNo && copy.works && copy.member && !copy.is_outvoted &&
            mvcc::IsSameCluster(copy.history, like.history) == mvcc::Answer::kYes;
   }
 
   // A live cluster's members and archives are read at slightly different revisions, but lose the
   // same writes. Returns the member whose line reports the loss of `copy`, or else `copy`.
   const DataCopy& FindNewestLiveCopy(const DataCopy& copy,
-                                     const std::vector<mvcc::Answer>& answers) const {
+                                     const std::vector<mvcc::Answer>& verdicts) const {
     const DataCopy* newest = nullptr;
     for (std::size_t i = 0; i < copies_.size(); ++i) {
-      if (!IsLostLiveMember(i, copy, answers)) continue;
+      if (!IsLostLiveMember(i, copy, verdicts)) continue;
       if (newest == nullptr || copies_[i].history.revision > newest->history.revision)
         newest = &copies_[i];
     }
-    if (newest == nullptr || IsGivenUp(copy)) return copy;
+    if (newest == nullptr || IsAbandoned(copy)) return copy;
     const bool is_covered =
         copy.member ? copy.works
                     : mvcc::Contains(newest->history, copy.history) == mvcc::Answer::kYes;
@@ -119,16 +120,16 @@ class Guard {
 
   // Names all lost copies that have the same writes as this one, so that they share one line.
   std::string DescribeLostCopies(const DataCopy& copy,
-                                 const std::vector<mvcc::Answer>& answers) const {
+                                 const std::vector<mvcc::Answer>& verdicts) const {
     std::vector<std::string> names;
     for (std::size_t i = 0; i < copies_.size(); ++i) {
       const DataCopy& other = copies_[i];
-      const bool is_equal = answers[i] == mvcc::Answer::kNo && !other.is_outvoted &&
+      const bool is_equal = verdicts[i] == mvcc::Answer::kNo && !other.is_outvoted &&
                             other.history.revision == copy.history.revision &&
                             mvcc::Contains(other.history, copy.history) == mvcc::Answer::kYes &&
                             mvcc::Contains(copy.history, other.history) == mvcc::Answer::kYes &&
-                            IsGivenUp(other) == IsGivenUp(copy);
-      const bool is_peer = copy.works && IsLostLiveMember(i, copy, answers);
+                            IsAbandoned(other) == IsAbandoned(copy);
+      const bool is_peer = copy.works && IsLostLiveMember(i, copy, verdicts);
       if (is_equal || is_peer || &other == &copy) names.push_back(other.name);
     }
     if (names.size() == 1 || !copy.history.revision) {
@@ -137,21 +138,21 @@ class Guard {
     return fmt::format("{} (revision {})", Join(names, ", "), *copy.history.revision);
   }
 
-  void ReportLost(const DataCopy& copy, const std::vector<mvcc::Answer>& answers) {
+  void ReportLost(const DataCopy& copy, const std::vector<mvcc::Answer>& verdicts) {
     if (copy.is_outvoted) {
       losses_.push_back({copy.name, "The damaged values of " + copy.name + " are left out.", true});
       return;
     }
-    const DataCopy& shown = FindNewestLiveCopy(copy, answers);
-    const auto count =
-        MayHideJump(shown)
-            ? 0
-            : static_cast<std::uint64_t>(mvcc::CountMissing(newest_.history, Counted(shown)));
+    const DataCopy& shown = FindNewestLiveCopy(copy, verdicts);
+    const auto count = MayHideJump(shown) ? 0
+                                          : static_cast<std::uint64_t>(mvcc::CountMissing(
+                                                newest_.history, RequiredHistory(shown)));
     const std::string writes = count == 0 ? "The last writes" : Count(count, "write");
-    const char* fate = IsGivenUp(copy) ? "did not survive an earlier restore" : "will be discarded";
+    const char* fate =
+        IsAbandoned(copy) ? "did not survive an earlier restore" : "will be discarded";
     const std::string text =
-        fmt::format("{} in {} {}.", writes, DescribeLostCopies(shown, answers), fate);
-    losses_.push_back({copy.name, text, true, !IsGivenUp(copy)});
+        fmt::format("{} in {} {}.", writes, DescribeLostCopies(shown, verdicts), fate);
+    losses_.push_back({copy.name, text, true, !IsAbandoned(copy)});
   }
 
   void ReportUncompared(const DataCopy& copy) {
@@ -160,7 +161,7 @@ class Guard {
     if (copy.member && kept_.LaterWritesOf(*copy.member)) return;
     std::int64_t reach = newest_.history.reach();
     if (mvcc::IsSameCluster(newest_.history, copy.history) == mvcc::Answer::kNo) reach = 0;
-    // A log without its database has no revision, but its entries show that it has gone further.
+    // A WAL without its database has no revision, but its Raft index can show that it is ahead.
     const bool may_be_newer =
         copy.history.revision
             ? copy.history.revision > reach
@@ -171,7 +172,7 @@ class Guard {
          .text = fmt::format(
              "It is unknown whether {} ({}) has newer writes: they could not be compared.",
              copy.name, copy.DescribeState(survey_)),
-         .needs_choice = may_be_newer && !IsGivenUp(copy)});
+         .needs_choice = may_be_newer && !IsAbandoned(copy)});
   }
 
   // An upper bound for the writes that a damaged member is known to have beyond the kept data.
@@ -227,7 +228,7 @@ class Guard {
     const auto drops = [&](const DataCopy& holder) {
       return mvcc::DropsUnconfirmed(holder.history, copy.history);
     };
-    return AskHolders(copy.history) != mvcc::Answer::kYes ||
+    return HoldersContain(copy.history) != mvcc::Answer::kYes ||
            std::ranges::any_of(kept_.holders, drops);
   }
 
@@ -239,12 +240,12 @@ class Guard {
     losses_.back().is_unconfirmed = true;
   }
 
-  // The comparison of histories sees only the keys of the API v3.
+  // Reports v2 keys and auth changes, because the comparison of histories covers only v3 keys.
   void ReportDataWithoutRevisions() {
     std::vector<std::string> with_v2;
     std::vector<std::string> with_users;
     for (const DataCopy& copy : copies_) {
-      if (IsGivenUp(copy)) continue;
+      if (IsAbandoned(copy)) continue;
       if (copy.history.has_v2_keys) with_v2.push_back(copy.name);
       const auto& kept = newest_.history.auth;
       if (kept && copy.history.auth > kept) with_users.push_back(copy.name);
@@ -282,10 +283,10 @@ class Guard {
         add(member.Label(), "not all of its files can be read");
       }
     }
-    for (const UnusableStore& place : survey_.empty_stores) {
-      if (place.failure.ok()) continue;
-      add(place.destination.empty() ? "the backup directory"
-                                    : "the destination " + place.destination,
+    for (const UnusableStore& store : survey_.empty_stores) {
+      if (store.failure.ok()) continue;
+      add(store.destination.empty() ? "the backup directory"
+                                    : "the destination " + store.destination,
           "it cannot be read");
     }
   }

@@ -23,7 +23,7 @@ Files::Path HandoverFile(const restore::Plan& plan, const std::string& distribut
   return HandoverDirectory(plan) / SnapshotNameFor(distribution);
 }
 
-// A member on this machine comes first, because it needs no copy of the file.
+// A local member comes first, because the snapshot need not be copied to it.
 std::vector<MemberFacts> ListStayingMembers(const ClusterSurvey& survey, const Decision& decision) {
   std::vector<MemberFacts> members;
   for (std::size_t i = 0; i < survey.members.size(); ++i) {
@@ -38,7 +38,7 @@ std::vector<MemberFacts> ListStayingMembers(const ClusterSurvey& survey, const D
   return members;
 }
 
-// The database is written and proven as for any restore, in a directory that is then removed.
+// The database is written and verified as for any restore, in a temporary directory.
 Status WriteVerifiedSnapshot(const restore::Plan& plan, const Files::Path& file,
                              const Options& options, const Env& env) {
   std::optional<offsite::UnpackedFile> unpacked;
@@ -56,7 +56,7 @@ Status WriteVerifiedSnapshot(const restore::Plan& plan, const Files::Path& file,
       datadir::VerifyDirectory(env.files, source->file(), data,
                                {.stop = env.stop, .known_hash = plan.RestoredFacts().hash}));
   if (!verified.ok()) return {Code::kDataLoss, FirstProblem(verified.checks)};
-  // Writing a data directory drops the label, but this file is a snapshot again.
+  // Writing a data directory drops the "partial" label, which the snapshot must keep.
   WARDEN_ASSIGN_OR_RETURN(const Database input, Database::Open(env.files, unpacked.value().path()));
   return CopyAsSnapshot(datadir::DatabaseIn(data.path), file, input.is_partial(), env);
 }
@@ -71,7 +71,7 @@ Status FillHandoverDirectory(const restore::Plan& plan, const Env& env,
                              const std::function<Status(const Files::Path&)>& fill) {
   const Files::Path directory = HandoverDirectory(plan);
   WARDEN_RETURN_IF_ERROR(env.files.MakeDirectories(directory));
-  // The plan has shown the name, so another user can have made the directory.
+  // The path was printed in the plan, so another user may have created the directory.
   WARDEN_RETURN_IF_ERROR(CheckIsOurs(directory));
   const Status written = fill(directory);
   if (!written.ok()) env.files.RemoveTree(directory).IgnoreError("the first error is reported");

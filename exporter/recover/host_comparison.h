@@ -11,7 +11,7 @@ namespace warden::recover {
 // Sets each member's `mismatches`. Those of the `ignored` checks no longer block anything.
 void CompareHosts(ClusterSurvey& survey, const std::vector<std::string>& ignored);
 
-// What the operator should know about a member's host: the mismatches that are not obstacles, and
+// What the operator should know about a member's host: the mismatches that are not blockers, and
 // the last exit of an etcd that the plan starts.
 std::vector<Status> ListHostFindings(const MemberFacts& member, bool is_started);
 

@@ -49,7 +49,7 @@ HostFacts HostInspector::Inspect(const Member& listed, const etcd::ClusterOption
   HostFacts facts = InspectHost(etcd_, own, reader_, env_);
   const Members& known = facts.data.members;
   const auto itself = std::ranges::find(known, facts.data.member_id, &Member::id);
-  // Only the files of a member that does not work have been read with their log.
+  // The WAL has been read only if the member is not working.
   const bool is_intact = facts.data.state == DataState::kIntact;
   const bool works = is_intact && !facts.data.history.log;
   // A working member without writes may have been started on the wrong directory.
@@ -69,7 +69,8 @@ HostFacts HostInspector::Inspect(const Member& listed, const etcd::ClusterOption
   const auto failed_at = IfPresent(env_.files.ReadAll(failed_start_file_, 100));
   if (!failed_at.ok()) facts.unchecked.push_back(failed_at.error());
   facts.has_failed_start = failed_at.ok() && *failed_at == DescribeLogEnd();
-  // etcd has the last word on files that passed our checks. An older log line may be outdated.
+  // Trust etcd's verdict over our file checks, but only after a failed start on this data, because
+  // an older log line may be outdated.
   if (facts.has_failed_start && facts.end && IsFileDamage(facts.end->cause)) {
     facts.data.state = DataState::kDamaged;
     facts.data.fault = "etcd exited with " + DescribeEnd(*facts.end);

@@ -3,10 +3,10 @@
 namespace warden::recover {
 namespace {
 
-Result<std::string> AskCommand(remote::Link& link, const Json& question) {
-  WARDEN_RETURN_IF_ERROR(link.Send(question));
-  WARDEN_ASSIGN_OR_RETURN(const remote::Message answer, link.Receive());
-  return FindString(answer.head, "output").value_or("");
+Result<std::string> AskCommand(remote::Link& link, const Json& request) {
+  WARDEN_RETURN_IF_ERROR(link.Send(request));
+  WARDEN_ASSIGN_OR_RETURN(const remote::Message response, link.Receive());
+  return FindString(response.head, "output").value_or("");
 }
 
 }  // namespace
@@ -29,12 +29,12 @@ Result<std::string> LinkSupervisor::Execute(machine::Control control) {
 }
 
 Status ServeLink(remote::Link& link, const std::string& version, const std::stop_token& stop,
-                 const std::function<Result<Json>(const ParsedJson&)>& answer) {
+                 const std::function<Result<Json>(const ParsedJson&)>& handler) {
   WARDEN_RETURN_IF_ERROR(link.Send({{"version", version}}));
   while (!stop.stop_requested() && !link.is_broken()) {
     const Result<remote::Message> message = link.Receive();
     if (!message.ok()) break;
-    const Result<Json> result = answer(message->head);
+    const Result<Json> result = handler(message->head);
     if (link.is_broken()) break;
     const Status sent =
         result.ok() ? link.Send({{"result", *result}}) : link.SendFailure(result.error());

@@ -61,8 +61,8 @@ class LinkSupervisor final : public machine::Supervisor {
   const machine::WorkloadEtcd workload_;
 };
 
-// Sends `version`, then passes each request to `answer` until the link closes or goes silent.
+// Sends `version`, then passes each request to `handler` until the link closes or goes silent.
 Status ServeLink(remote::Link& link, const std::string& version, const std::stop_token& stop,
-                 const std::function<Result<Json>(const ParsedJson&)>& answer);
+                 const std::function<Result<Json>(const ParsedJson&)>& handler);
 
 }  // namespace warden::recover

@@ -21,7 +21,7 @@
 namespace warden::recover {
 namespace {
 
-constexpr Seconds kAskTimeout{3};
+constexpr Seconds kQueryTimeout{3};
 
 // The remedy for the faults of a member; empty if none is known.
 Remedy AdviseOn(const diagnosis::MemberVerdict& member, const diagnosis::Verdict& verdict) {
@@ -47,18 +47,19 @@ bool NeedsLogin(const etcd::ClusterView& view, const std::string& url) {
 }
 
 LiveView QueryOnce(etcd::Cluster& cluster, const Clock& clock, const std::stop_token& stop) {
-  const Result<upkeep::Look> look = upkeep::LookAtMembers(cluster, clock, kAskTimeout, stop);
-  return look.ok() ? DescribeCluster(*look) : LiveView{.failure = look.error()};
+  const Result<upkeep::Look> polled = upkeep::LookAtMembers(cluster, clock, kQueryTimeout, stop);
+  return polled.ok() ? DescribeCluster(*polled) : LiveView{.failure = polled.error()};
 }
 
-// A distribution that is stopped may not tell its member. Its peer URLs always have an IP address.
+// A stopped distribution may not reveal its member's name and URLs, so the member is matched by
+// address. A distribution's peer URLs always contain an IP address.
 bool IsOnThisHost(const std::string& peer_url) {
   const auto address = machine::ParseHostAndPort(peer_url);
   const Result<IpAddress> ip = ParseIpAddress(address.ok() ? address->host : "");
   return ip.ok() && !machine::IsLoopbackUrl(peer_url) && !IsForeignAddress(*ip);
 }
 
-// A run that has failed before its swap says nothing about the restored cluster.
+// Skips runs that failed before the swap, because they never created a cluster on this host.
 Result<std::vector<PastRestore>> ReadPastRestores(Files& files, const Files::Path& data_dir) {
   std::vector<PastRestore> past_restores;
   WARDEN_ASSIGN_OR_RETURN(const auto journals, IfPresent(restore::FindJournals(files, data_dir)));
@@ -101,12 +102,13 @@ bool IsLocalhost(std::string_view host) {
 bool ServesAt(const machine::InstalledEtcd& etcd, const std::vector<std::string>& urls) {
   for (const std::string& url : urls) {
     if (std::ranges::count(etcd.client_urls, url) > 0) return true;
-    const auto asked = machine::ParseHostAndPort(url);
+    const auto requested = machine::ParseHostAndPort(url);
     for (const std::string& each : etcd.listen_client_urls) {
       const auto own = machine::ParseHostAndPort(each);
-      if (!asked.ok() || !own.ok() || asked->port != own->port) continue;
+      if (!requested.ok() || !own.ok() || requested->port != own->port) continue;
       const bool has_loopback = IsLocalhost(own->host) || own->host == "0.0.0.0";
-      if (asked->host == own->host || (IsLocalhost(asked->host) && has_loopback)) return true;
+      if (requested->host == own->host || (IsLocalhost(requested->host) && has_loopback))
+        return true;
     }
   }
   return false;
@@ -146,16 +148,16 @@ Result<machine::InstalledEtcd> FindLocalEtcd(const Member& member,
                 {}, others.empty() ? kNoEtcdOnHost : ErrorReason());
 }
 
-LiveView DescribeCluster(const upkeep::Look& look) {
-  const diagnosis::Verdict verdict = look.Diagnose();
+LiveView DescribeCluster(const upkeep::Look& polled) {
+  const diagnosis::Verdict verdict = polled.Diagnose();
   LiveView view{.cluster_id = verdict.cluster_id};
   for (const diagnosis::MemberVerdict& each : verdict.members) {
     if (!each.listed) continue;
     Status fault;
     if (!each.faults.empty()) fault = Refusal(Join(each.faults, ", and "), AdviseOn(each, verdict));
-    if (NeedsLogin(look.view, each.endpoint)) fault = fault.WithReason(upkeep::kNeedsLogin);
+    if (NeedsLogin(polled.view, each.endpoint)) fault = fault.WithReason(upkeep::kNeedsLogin);
     view.members.push_back({.member = MembersOf({*each.listed}).front(),
-                            .answers = each.answers,
+                            .responds = each.answers,
                             .works = each.works(),
                             .revision = each.status ? each.status->revision : 0,
                             .fault = fault});
@@ -168,7 +170,8 @@ LiveView QueryCluster(const etcd::ClusterOptions& options, const Clock& clock,
   if (options.endpoints.empty()) return {.failure = Refusal("no client URL is known")};
   const auto cluster = etcd::MakeCluster(options, clock);
   LiveView first = QueryOnce(*cluster, clock, stop);
-  // A revision is read at the same time as the read that proves it, so it needs a second look.
+  // The revision is fetched concurrently with the linearizable read, and may predate it. A second
+  // query returns one that includes everything committed before that read.
   const LiveView second = std::ranges::any_of(first.members, &LiveMember::works)
                               ? QueryOnce(*cluster, clock, stop)
                               : LiveView();
@@ -181,15 +184,15 @@ LiveView QueryCluster(const etcd::ClusterOptions& options, const Clock& clock,
 
 HashComparison CompareHashes(etcd::Cluster& cluster, const Clock& clock,
                              const std::stop_token& stop) {
-  const Result<upkeep::Look> look = upkeep::LookAtMembers(cluster, clock, kAskTimeout, stop);
-  if (!look.ok()) return {.failure = look.error().message()};
+  const Result<upkeep::Look> polled = upkeep::LookAtMembers(cluster, clock, kQueryTimeout, stop);
+  if (!polled.ok()) return {.failure = polled.error().message()};
   const collector::HashCheck check = upkeep::CompareMemberHashes(cluster, clock, stop);
-  // Two equal hashes say nothing about a third voter whose call has failed.
+  // Two equal hashes say nothing about a third voting member whose RPC failed.
   const bool is_complete =
       check.outcome == collector::HashCheck::Outcome::kCompared &&
-      check.compared >= std::ssize(etcd::ReachableVoters(look->view, look->members));
+      check.compared >= std::ssize(etcd::ReachableVoters(polled->view, polled->members));
   return {.mismatched = MembersOf(check.mismatched),
-          .is_disputed = upkeep::IsDisputed(*look, check),
+          .is_disputed = upkeep::IsDisputed(*polled, check),
           .failure = is_complete            ? ""
                      : check.detail.empty() ? "a member has not sent its hash"
                                             : check.detail};
@@ -241,7 +244,7 @@ HostFacts InspectHost(const machine::InstalledEtcd& etcd, const etcd::ClusterOpt
   } else if (Status verified = reader.Verify(facts.version); !verified.ok()) {
     facts.unchecked.push_back(std::move(verified));
   }
-  if (live != nullptr && live->answers) data.members = view.Listed();
+  if (live != nullptr && live->responds) data.members = view.Listed();
   if (!data.history.cluster_id) data.history.cluster_id = view.cluster_id;
   if (!facts.missing_mount.empty()) {
     data.state = DataState::kUnknown;
@@ -287,8 +290,8 @@ void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members, co
   if (listeners.ok()) view.silent = listeners->silent;
   for (const std::string& url : conditions.other_peer_urls) {
     if (!listeners.ok() || listeners->unknown.empty()) break;
-    const auto answer = machine::AskAddress(env.resolver, url, env.After(kAskTimeout));
-    if (answer.status().Is(kHostLookupFailed)) view.unresolved.push_back(url);
+    const auto probe = machine::AskAddress(env.resolver, url, env.After(kQueryTimeout));
+    if (probe.status().Is(kHostLookupFailed)) view.unresolved.push_back(url);
   }
   for (const Finding& each : machine::CheckStart(etcd, conditions, env)) {
     if (each.subject == machine::kCertificateCheck) {
@@ -303,7 +306,7 @@ void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members, co
   }
   const auto loop = machine::FindRestartLoop(env.files, etcd, env.clock.Now());
   if (loop && loop->was_ready) view.restart_loop = loop->error;
-  // etcd reserves the next file of its log when it starts.
+  // etcd preallocates its next WAL file when it starts.
   const Result<std::string> room =
       machine::CheckRoom(env.files, etcd.wal_dir.value_or(etcd.data_dir), datadir::kWalFileBytes);
   if (room.status().code() == Code::kResourceExhausted) view.obstacles.push_back(room.error());

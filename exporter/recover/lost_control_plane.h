@@ -24,7 +24,7 @@ class LostControlPlane {
       : agents_(agents), options_(options), env_(env) {}
 
   // Follows the survey, and adds the empty nodes' facts to it. Changes no node. Fails only as
-  // AgentPool::Open does; other problems become the obstacle.
+  // AgentPool::Open does; other problems become the blocker.
   Status Inspect();
   const Status& obstacle() const { return obstacle_; }
   bool has_nodes() const { return !nodes_.empty(); }

@@ -48,7 +48,7 @@ bool IsPlaceholder(const upkeep::MemberFiles& files) {
          inspection.contents.consistent_index.value_or(0) == 0;
 }
 
-// The places at which /etc/fstab and the operator's mount units of systemd want a disk.
+// Returns the mount points in /etc/fstab and in the mount units in /etc/systemd/system.
 Result<std::vector<std::string>> ListMountPoints(Files& files) {
   std::vector<std::string> points;
   const auto read = [&](const Files::Path& path) -> Result<std::istringstream> {
@@ -120,7 +120,7 @@ Status MemberDataReader::ReadHead() {
 Status MemberDataReader::Verify(const std::string& version) {
   const auto read = [&] { return upkeep::ReadMemberFiles(env_.files, etcd_, version, env_.stop); };
   Result<upkeep::MemberFiles> found = read();
-  // An etcd that ends after each start changes its files for a moment.
+  // An etcd in a restart loop briefly changes its files on each start.
   for (int tries = 1; found.status().code() == Code::kAborted && tries < kReadTries; ++tries) {
     Pause(Milliseconds(300), env_.stop);
     found = read();
@@ -143,7 +143,7 @@ Status MemberDataReader::Verify(const std::string& version) {
     SetLog(std::move(found->log));
     return {};
   }
-  // A whole log counts as a copy, although no etcd can start on it.
+  // An intact WAL counts as a copy of the data, although etcd cannot start on it alone.
   Result<datadir::LogState> log = datadir::ReadLog(env_.files, LogDirectoryOf(etcd_));
   if (log.status().code() == Code::kDataLoss || log.status().code() == Code::kNotFound) return {};
   WARDEN_RETURN_IF_ERROR(log.status());
@@ -174,9 +174,9 @@ void MemberDataReader::SetLog(datadir::LogState log) {
   entries_ = std::move(log.entries);
 }
 
-// This read comes after the looks at all other copies, so the member is never behind them.
-void MemberDataReader::FollowWorkingMember() {
-  is_followed_ = true;
+// This runs after all other copies were read, so a working member never appears to lag them.
+void MemberDataReader::ReadWorkingMember() {
+  has_read_working_member_ = true;
   const auto database = Database::Open(env_.files, datadir::DatabaseIn(etcd_.data_dir));
   if (database.ok()) SetContents(database->keys().contents());
   data_.history.log.reset();
@@ -184,7 +184,7 @@ void MemberDataReader::FollowWorkingMember() {
   if (log.ok()) SetLog(*std::move(log));
 }
 
-// A running etcd can reuse a page while it is read, so two readings must agree.
+// A running etcd can reuse a page while it is read, so two consecutive reads must agree.
 Result<mvcc::Samples> MemberDataReader::SampleDatabase(
     const std::vector<std::int64_t>& revisions) const {
   const auto read = [&]() -> Result<mvcc::Samples> {
@@ -203,7 +203,7 @@ Result<mvcc::Samples> MemberDataReader::SampleDatabase(
 
 void MemberDataReader::Sample(const mvcc::SamplePoints& points, bool works) {
   const bool is_unread = data_.state == DataState::kIntact && !data_.history.log;
-  if ((works || is_unread) && !is_followed_) FollowWorkingMember();
+  if ((works || is_unread) && !has_read_working_member_) ReadWorkingMember();
   mvcc::Samples& samples = data_.history.samples;
   if (data_.history.revision) {
     if (const auto records = SampleDatabase(points.revisions); records.ok()) samples.Add(*records);

@@ -39,14 +39,14 @@ class MemberDataReader {
  private:
   void SetContents(const mvcc::Contents& contents);
   void SetLog(datadir::LogState log);
-  void FollowWorkingMember();
+  void ReadWorkingMember();
   Result<mvcc::Samples> SampleDatabase(const std::vector<std::int64_t>& revisions) const;
 
   const machine::InstalledEtcd& etcd_;
   const Env env_;
   MemberData data_;
   std::vector<datadir::LogEntry> entries_;
-  bool is_followed_ = false;
+  bool has_read_working_member_ = false;
 };
 
 }  // namespace warden::recover

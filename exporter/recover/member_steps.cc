@@ -15,7 +15,7 @@ namespace {
 
 constexpr const char* kManifests = "/etc/kubernetes/manifests";
 
-// Calls the action for the member of this machine, whose journal can be empty.
+// Calls the action for the local member. `journal` may be empty.
 Status WithMember(const MemberSteps& steps, const restore::Journal& journal,
                   const std::function<Status(restore::MemberRun&)>& action) {
   WARDEN_RETURN_IF_ERROR(restore::CheckWriter(journal));
@@ -35,7 +35,7 @@ Result<restore::Plan> PlanOf(const AgentRequest& request) {
   return restore::ParsePlan(request.journal ? request.journal->plan : "");
 }
 
-// Returns the newest journal of the plan on this machine, or else a journal without an id.
+// Returns this host's newest journal for the plan, or a journal without an ID if there is none.
 Result<restore::Journal> FindRun(const MemberSteps& steps, const AgentRequest& request) {
   WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, PlanOf(request));
   auto journals = restore::FindJournals(steps.env.files, steps.etcd.data_dir);
@@ -54,13 +54,13 @@ Result<restore::RunOptions> RunOf(const MemberSteps& steps, const AgentRequest& 
   return run;
 }
 
-// A member whose restore is done must also start where the lock cannot be written.
+// The lock is optional, so that a restored member can start even if the lock file is not writable.
 Result<std::unique_ptr<FileLock>> LockIf(bool is_needed, const MemberSteps& steps) {
   if (!is_needed) return std::unique_ptr<FileLock>();
   return restore::LockRuns(steps.env.files, steps.etcd.data_dir, steps.etcd.wal_dir);
 }
 
-// The paths need not exist yet. In doubt, they share it.
+// Whether the paths, which need not exist yet, are on one file system. Assumes so if unknown.
 bool ShareDisk(Files& files, const Files::Path& one, const Files::Path& other) {
   const auto first = files.Device(machine::NearestDirectory(files, one));
   const auto second = files.Device(machine::NearestDirectory(files, other));
@@ -128,7 +128,7 @@ Status MemberSteps::Check(const AgentRequest& request) const {
   WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, PlanOf(request));
   const Files::Path plan_file = snapshot.parent_path() / "plan.json";
   WARDEN_RETURN_IF_ERROR(WriteAtomically(env.files, plan_file, request.journal->plan));
-  // The plan has the hash, unless the revision is raised.
+  // The plan has the expected hash. After a revision bump, it must be computed from the snapshot.
   WARDEN_ASSIGN_OR_RETURN(
       const restore::Reference reference,
       restore::LoadReference(

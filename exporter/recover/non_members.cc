@@ -42,11 +42,11 @@ std::string DescribeNonMember(const ClusterSurvey& survey, const MemberFacts& me
   const std::string advice =
       "; to add it, pass --host " + ShellWord(member.Label()) + "=SSH-TARGET";
   if (member.host_facts) return text + advice;
-  const auto hears_it = [&](const MemberFacts& each) {
+  const auto reaches_it = [&](const MemberFacts& each) {
     const std::vector<std::string>& urls = member.member.peer_urls;
     return std::ranges::find_first_of(urls, each.view.listening) != urls.end();
   };
-  if (std::ranges::none_of(survey.members, hears_it)) return text;
+  if (std::ranges::none_of(survey.members, reaches_it)) return text;
   return text + ". Its peer URL accepts connections, so it may serve a second cluster, but its " +
          "host was not inspected: " + member.failure.cause();
 }

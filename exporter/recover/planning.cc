@@ -59,8 +59,8 @@ Status CheckNoMemberIsMissed(const ClusterSurvey& survey, const restore::Plan& p
   return CheckAreSurveyed(survey, plan.snapshot.members);
 }
 
-// The highest revision with which an earlier restore on these machines has begun.
-restore::RevisionPoint FindLastRaise(const ClusterSurvey& survey) {
+// Returns the highest revision at which an earlier restore on these hosts started a cluster.
+restore::RevisionPoint FindLastBump(const ClusterSurvey& survey) {
   restore::RevisionPoint highest;
   const auto note = [&](std::int64_t revision, std::uint64_t cluster_id) {
     if (revision > highest.revision) highest = {.revision = revision, .cluster_id = cluster_id};
@@ -80,9 +80,9 @@ restore::RevisionPoint FindLastRaise(const ClusterSurvey& survey) {
 // The new revision must exceed every revision that a client may have seen. If the backup has
 // revision 80 and a damaged member reached 100, the bump must go beyond 100. The same applies to an
 // earlier restored cluster whose data is lost.
-void SetBump(const ClusterSurvey& survey, const Options& options, restore::PlanWishes& wishes) {
-  wishes.bump = options.bump;
-  wishes.bump_by = options.bump_by;
+void SetBump(const ClusterSurvey& survey, const Options& options, restore::PlanWishes& settings) {
+  settings.bump = options.bump;
+  settings.bump_by = options.bump_by;
   std::int64_t known = 0;
   for (const BackupState& state : survey.undone_states) known = std::max(known, state.revision());
   const bool has_two_directories =
@@ -90,16 +90,16 @@ void SetBump(const ClusterSurvey& survey, const Options& options, restore::PlanW
       std::ranges::count(survey.states, "", &BackupState::destination) > 0;
   for (const DataCopy& copy : ListCopies(survey)) {
     known = std::max(known, copy.history.reach());
-    // A plan that is made next to the backup directory reads their revisions there.
+    // The restore planner reads the backups' revisions itself if it has their backup directory.
     if (!copy.member && !options.daemon && !has_two_directories) continue;
-    // How far the cluster has come after the copy of a member that does not work is unknown. A
-    // point without a time raises the revision most.
-    wishes.seen.push_back({.at = copy.works ? survey.now : WallTime(),
-                           .revision = copy.history.reach(),
-                           .cluster_id = copy.history.cluster_id.value_or(0)});
+    // It is unknown how far the cluster advanced after a member stopped working. Omitting the time
+    // yields the largest bump.
+    settings.seen.push_back({.at = copy.works ? survey.now : WallTime(),
+                             .revision = copy.history.reach(),
+                             .cluster_id = copy.history.cluster_id.value_or(0)});
   }
-  const restore::RevisionPoint raised = FindLastRaise(survey);
-  if (raised.revision > known) wishes.seen.push_back(raised);
+  const restore::RevisionPoint last_bump = FindLastBump(survey);
+  if (last_bump.revision > known) settings.seen.push_back(last_bump);
 }
 
 void RaiseRevisions(const LiveView& current, LiveView& view) {
@@ -150,14 +150,14 @@ void ExtendLatestState(const restore::Plan& plan, const mvcc::HistorySummary& sn
 
 }  // namespace
 
-Planner::Planner(AgentPool& agents, BackupStore& stored, const Options& options, const Env& env)
+Planner::Planner(AgentPool& agents, BackupStore& store, const Options& options, const Env& env)
     : agents_(agents),
       survey_(agents.survey()),
-      stored_(stored),
+      store_(store),
       options_(options),
       env_(env),
-      sampler_(agents, stored, env.stop),
-      salvager_(agents, stored, sampler_, options, env) {}
+      sampler_(agents, store, env.stop),
+      salvager_(agents, store, sampler_, options, env) {}
 
 Status Planner::Run() {
   const DecisionOptions options = options_.decision_options();
@@ -166,10 +166,10 @@ Status Planner::Run() {
   while (!env_.stop.stop_requested()) {
     plan_.reset();
     decision_ = Decide(survey_, options);
-    if (const std::optional<SalvageRequest> order = decision_.to_salvage) {
+    if (const std::optional<SalvageRequest> to_salvage = decision_.to_salvage) {
       decision_ = {.members = decision_.members};  // an error must not show the provisional plan
-      WARDEN_RETURN_IF_ERROR(order->is_partial ? salvager_.RebuildPartially(order->member)
-                                               : salvager_.Replay(order->member));
+      WARDEN_RETURN_IF_ERROR(to_salvage->is_partial ? salvager_.RebuildPartially(to_salvage->member)
+                                                    : salvager_.Replay(to_salvage->member));
       continue;
     }
     const Strategy strategy = decision_.strategy;
@@ -210,7 +210,7 @@ Result<std::string> Planner::FindWrongRecord(const DataCopy& source,
         mvcc::IsSameCluster(source.history, state.history) == mvcc::Answer::kYes &&
         mvcc::Contains(source.history, state.history) != mvcc::Answer::kNo;
     if (!is_same_history || !state.failure.ok()) continue;
-    if (const auto revision = stored_.FindDifference(state, records)) {
+    if (const auto revision = store_.FindDifference(state, records)) {
       return "its record of revision " + std::to_string(*revision) + " differs from the backups";
     }
   }
@@ -221,7 +221,7 @@ Result<bool> Planner::TryRebuild() {
   MemberFacts& member = survey_.members[decision_.source];
   SalvageAttempts& attempts = member.salvage;
   if (decision_.uses_log && !attempts.applied) {
-    // The log can have fewer writes than it seemed, or those of another history.
+    // Decide again afterwards: the WAL may have fewer writes than expected, or another timeline's.
     WARDEN_RETURN_IF_ERROR(salvager_.Replay(decision_.source));
     return false;
   }
@@ -251,7 +251,7 @@ Result<bool> Planner::TryRebuild() {
   restore::Plan& plan = plan_.value();
   plan.snapshot.cluster_id = source.history.cluster_id.value_or(0);
   plan.snapshot.members = source.members;
-  // The data comes from the member itself, so it needs no proof of its origin.
+  // The data comes from the member itself, so its origin needs no verification.
   std::erase_if(plan.remarks, [](const Finding& each) { return each.subject == "origin"; });
   WARDEN_ASSIGN_OR_RETURN(const std::string wrong, FindWrongRecord(source, *snapshot));
   if (!wrong.empty() && options_.from_member.empty()) {
@@ -284,7 +284,7 @@ Result<bool> Planner::TryStoredState() {
     }
     const restore::SnapshotFacts restored = plan_.value().RestoredFacts();
     if (restored.cluster_id != state.history.cluster_id.value_or(0)) continue;
-    // The archive of a cluster that still has a leader can have grown since it was listed.
+    // The archive of a cluster that still has a leader may have grown since it was listed.
     if (restored.revision >= wanted_revision) {
       WARDEN_RETURN_IF_ERROR(ExamineKept(*snapshot));
       return true;
@@ -313,12 +313,12 @@ Status Planner::TryNamedState() {
   recovery_point::Request& request = wanted.source;
   if (request.source.empty()) request.source = recovery_point::kLatest;
   const std::string given = request.source;
-  WARDEN_ASSIGN_OR_RETURN(const Findings remarks, salvager_.ConvertDirectory(request.source));
+  WARDEN_ASSIGN_OR_RETURN(const Findings notes, salvager_.ConvertDirectory(request.source));
   if (request.source != given) decision_.data_directory = given;
   WARDEN_ASSIGN_OR_RETURN(Database snapshot,
                           options_.plan ? OpenGivenPlan() : CreatePlan(std::move(wanted)));
   restore::Plan& plan = plan_.value();
-  plan.remarks.insert(plan.remarks.end(), remarks.begin(), remarks.end());
+  plan.remarks.insert(plan.remarks.end(), notes.begin(), notes.end());
   if (!options_.plan) WARDEN_RETURN_IF_ERROR(CheckNoMemberIsMissed(survey_, plan));
   named_state_ = {.member_ids = IdsOf(plan.snapshot.members),
                   .revision = plan.RestoredFacts().revision,
@@ -328,7 +328,7 @@ Status Planner::TryNamedState() {
       {.name = "the snapshot", .history = named_state_, .changed = plan.snapshot.taken}};
   WARDEN_RETURN_IF_ERROR(ExamineKept(snapshot));
   WARDEN_RETURN_IF_ERROR(RefreshMemberRevisions(agents_, options_, env_));
-  // A matching record in partial data does not prove that the earlier ones are there.
+  // In partial data, a matching record does not imply that the earlier ones are present.
   if (snapshot.is_partial()) return {};
   WARDEN_RETURN_IF_ERROR(sampler_.Add(std::move(snapshot), named_state_));
   decision_.kept.holders.front().history = named_state_;
@@ -343,15 +343,15 @@ Status Planner::TryNamedState() {
 restore::PlanOptions Planner::MakePlanOptions() const {
   restore::PlanOptions wanted{.source = options_.source, .is_preview = options_.is_preview};
   if (options_.cluster.backup) wanted.source.cluster = &options_.cluster;
-  restore::PlanWishes& wishes = wanted.cluster;
-  SetBump(survey_, options_, wishes);
+  restore::PlanWishes& settings = wanted.cluster;
+  SetBump(survey_, options_, settings);
   if (!options_.cluster.endpoints.empty()) wanted.current = etcd::OptionsOf(options_.cluster);
   wanted.leaders = recovery_point::LeaderPolicy::kKeepUnchanged;
-  if (const auto quota = options_.cluster.quota_backend_bytes) wishes.quota_bytes = *quota;
-  SetMembers(survey_, decision_.to_restore, wishes);
+  if (const auto quota = options_.cluster.quota_backend_bytes) settings.quota_bytes = *quota;
+  SetMembers(survey_, decision_.to_restore, settings);
   if (NeedsManualRestore(survey_, decision_)) {
     // Each host finds its own directories, and a leader can change before the steps are run.
-    wishes.data_dirs = wishes.wal_dirs = {};
+    settings.data_dirs = settings.wal_dirs = {};
     wanted.leaders = recovery_point::LeaderPolicy::kLeaveOut;
   }
   return wanted;
@@ -364,11 +364,12 @@ Result<Database> Planner::CreatePlan(restore::PlanOptions wanted, const std::str
     snapshot.emplace(std::move(opened));
     return Status();
   };
-  WARDEN_ASSIGN_OR_RETURN(plan_, stored_.CreatePlan(std::move(wanted), daemon));
+  WARDEN_ASSIGN_OR_RETURN(plan_, store_.CreatePlan(std::move(wanted), daemon));
   return std::move(snapshot.value());
 }
 
-void SetMembers(const ClusterSurvey& survey, const Indexes& members, restore::PlanWishes& wishes) {
+void SetMembers(const ClusterSurvey& survey, const Indexes& members,
+                restore::PlanWishes& settings) {
   std::vector<std::string> entries;
   for (const std::size_t i : members) {
     const MemberFacts& facts = survey.members[i];
@@ -377,50 +378,51 @@ void SetMembers(const ClusterSurvey& survey, const Indexes& members, restore::Pl
     for (const std::string& url : member.peer_urls) entries.push_back(Join({name, url}, "="));
     if (!facts.host_facts) continue;
     const HostFacts& host_facts = *facts.host_facts;
-    wishes.data_dirs.by_name[name] = host_facts.data_dir;
-    if (host_facts.wal_dir) wishes.wal_dirs.by_name[name] = *host_facts.wal_dir;
+    settings.data_dirs.by_name[name] = host_facts.data_dir;
+    if (host_facts.wal_dir) settings.wal_dirs.by_name[name] = *host_facts.wal_dir;
     const bool is_older =
-        wishes.etcd_version.empty() || ComesBefore(host_facts.version, wishes.etcd_version);
-    if (!host_facts.version.empty() && is_older) wishes.etcd_version = host_facts.version;
+        settings.etcd_version.empty() || ComesBefore(host_facts.version, settings.etcd_version);
+    if (!host_facts.version.empty() && is_older) settings.etcd_version = host_facts.version;
   }
-  wishes.initial_cluster = Join(entries, ",");
+  settings.initial_cluster = Join(entries, ",");
 }
 
 Status RecordSuccessor(const restore::Plan& plan, const Options& options, const Env& env) {
-  constexpr Seconds kDescribeTime{60};
+  constexpr Seconds kDestinationTimeout{60};
   if (options.destination_arguments.empty() || !restore::TakesOldPlace(plan)) return {};
   if (plan.snapshot.cluster_id == 0) return {Code::kNotFound, "the restored cluster is unknown"};
-  offsite::Destination there(offsite::CopySourceOf(options.cluster),
-                             options.cluster.backup.value().destinations.front(), env.files);
-  WARDEN_RETURN_IF_ERROR(there.Look(env.After(kDescribeTime)));
-  return there.Adopt(plan.cluster.id, plan.snapshot.cluster_id, env.After(kDescribeTime));
+  offsite::Destination destination(offsite::CopySourceOf(options.cluster),
+                                   options.cluster.backup.value().destinations.front(), env.files);
+  WARDEN_RETURN_IF_ERROR(destination.Look(env.After(kDestinationTimeout)));
+  return destination.Adopt(plan.cluster.id, plan.snapshot.cluster_id,
+                           env.After(kDestinationTimeout));
 }
 
 Status AdoptPlan(const restore::Plan& plan, const Options& options, const Env& env) {
   if (!options.cluster.backup || !restore::TakesOldPlace(plan)) return {};
-  const Files::Path& catalogue = options.cluster.backup->directory;
-  WARDEN_ASSIGN_OR_RETURN(const bool has_catalogue, Exists(env.files, catalogue));
-  if (!has_catalogue) return {};
+  const Files::Path& backup_dir = options.cluster.backup->directory;
+  WARDEN_ASSIGN_OR_RETURN(const bool has_backup_dir, Exists(env.files, backup_dir));
+  if (!has_backup_dir) return {};
   if (plan.snapshot.cluster_id == 0) {
     return Refusal("the cluster of the restored data is unknown",
                    {"if it is the cluster of these backups, run ",
                     {"backup adopt", {"--cluster-id", FormatId(plan.cluster.id)}}});
   }
   WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting,
-                          recovery_point::EnterCatalogue(env.files, catalogue));
-  return backup::AddRestored(env.files, catalogue, restore::SuccessorOf(plan, env.clock.Now()));
+                          recovery_point::EnterCatalogue(env.files, backup_dir));
+  return backup::AddRestored(env.files, backup_dir, restore::SuccessorOf(plan, env.clock.Now()));
 }
 
 Result<std::string> PinPlannedBackup(const restore::Plan& plan, const Options& options,
                                      const Env& env) {
-  const Files::Path beside = options.SnapshotOf(plan).parent_path();
+  const Files::Path snapshot_dir = options.SnapshotOf(plan).parent_path();
   const Files::Path configured =
-      options.cluster.backup ? options.cluster.backup->directory : beside;
+      options.cluster.backup ? options.cluster.backup->directory : snapshot_dir;
   // A destination that is specified by flags comes with a temporary backup directory, but the plan
   // may use the one of this host.
   const bool has_flags = !options.destination_arguments.empty();
-  if (has_flags && beside == configured) return std::string();
-  const Files::Path directory = has_flags ? beside : configured;
+  if (has_flags && snapshot_dir == configured) return std::string();
+  const Files::Path directory = has_flags ? snapshot_dir : configured;
   return restore::PinSource(env.files, plan, directory, env.clock.Now());
 }
 

@@ -17,7 +17,7 @@ namespace warden::recover {
 // the execution of its plan.
 class Planner {
  public:
-  Planner(AgentPool& agents, BackupStore& stored, const Options& options, const Env& env);
+  Planner(AgentPool& agents, BackupStore& store, const Options& options, const Env& env);
 
   // Fails if deciding again cannot help: for example, if the operator's chosen source is unusable,
   // the data rejects the credentials, or a connection breaks. After success, decision() may still
@@ -46,7 +46,7 @@ class Planner {
 
   AgentPool& agents_;
   ClusterSurvey& survey_;
-  BackupStore& stored_;
+  BackupStore& store_;
   const Options& options_;
   const Env& env_;
   Sampler sampler_;
@@ -57,7 +57,7 @@ class Planner {
 };
 
 // Sets the members, directories and etcd version of the new cluster.
-void SetMembers(const ClusterSurvey& survey, const Indexes& members, restore::PlanWishes& wishes);
+void SetMembers(const ClusterSurvey& survey, const Indexes& members, restore::PlanWishes& settings);
 
 // If the destination was specified by flags, records there that the plan's new cluster succeeds the
 // old one.

@@ -12,7 +12,7 @@
 namespace warden::recover {
 namespace {
 
-constexpr Seconds kClockDoubt{5};
+constexpr Seconds kClockSkewMax{5};
 
 }  // namespace
 
@@ -67,7 +67,7 @@ bool HasWorkedSinceStop(const ClusterSurvey& survey, const Journal& journal) {
   return journal.stage < Stage::kSwapping ||
          std::ranges::any_of(ListCopies(survey), [&](const DataCopy& copy) {
            return copy.history.cluster_id == journal.old_cluster_id &&
-                  copy.changed > journal.updated + kClockDoubt;
+                  copy.changed > journal.updated + kClockSkewMax;
          });
 }
 
@@ -96,7 +96,7 @@ std::vector<std::uint64_t> ListManuallyUndone(const ClusterSurvey& survey) {
   }
   for (const BackupState& state : survey.states) {
     const auto found = undone.find(state.history.cluster_id.value_or(0));
-    if (found != undone.end() && state.time > found->second + kClockDoubt)
+    if (found != undone.end() && state.time > found->second + kClockSkewMax)
       alive.insert(found->first);
   }
   std::vector<std::uint64_t> ids;

@@ -19,7 +19,7 @@ namespace {
 
 constexpr const char* kNoChange = "Nothing will be changed.";
 
-// The columns REVISION, CHANGED and CLUSTER.
+// Returns the cells of the REVISION, CHANGED and CLUSTER columns.
 Row DescribeCopy(const ClusterSurvey& survey, const DataCopy& copy) {
   const mvcc::HistorySummary& history = copy.history;
   std::string revision = history.revision ? std::to_string(*history.revision) : "";
@@ -64,7 +64,7 @@ Status CheckListedAddress(const MemberFacts& member, const Member& listed) {
        {"member update", {member.Label(), "--peer-urls", urls}}});
 }
 
-// The daemon can have seen writes that no backup has, so no comparison of copies shows their loss.
+// The daemon may have seen writes that no backup has, so no comparison of copies shows their loss.
 void AddRecordedLoss(const ClusterSurvey& survey, const DecisionOptions& options,
                      Proposal& proposal) {
   if (!survey.loss) return;
@@ -139,9 +139,9 @@ void AddFindings(const ClusterSurvey& survey, const Decision& decision, Proposal
     add("backups at " + state.Place() + ": revision " + std::to_string(state.revision()) +
         " is of a restore that was undone; its newest backup is " + state.backup_id);
   }
-  for (const UnusableStore& place : survey.empty_stores) {
-    add_failure("backups at " + place.Place() + ": ",
-                place.failure.ok() ? Refusal("no backup") : place.failure);
+  for (const UnusableStore& store : survey.empty_stores) {
+    add_failure("backups at " + store.Place() + ": ",
+                store.failure.ok() ? Refusal("no backup") : store.failure);
   }
   if (survey.hashes && !survey.hashes->failure.empty()) {
     add("the data of the members was not compared: " + survey.hashes->failure);
@@ -183,10 +183,10 @@ void AddRisks(const ClusterSurvey& survey, const Decision& decision, const resto
   // The guard has counted the loss, and the stages stop the old members themselves.
   constexpr std::array<std::string_view, 5> kCovered = {"loss", "peers", "revision",
                                                         "earlier states", "backups"};
-  for (const Finding& remark : plan.remarks) {
-    if (std::ranges::count(kCovered, remark.subject) > 0) continue;
-    (remark.severity >= Severity::kWarning ? proposal.risks : proposal.notes)
-        .push_back(upkeep::JoinRemedies({remark.subject + ": " + remark.found, remark.advice}));
+  for (const Finding& finding : plan.remarks) {
+    if (std::ranges::count(kCovered, finding.subject) > 0) continue;
+    (finding.severity >= Severity::kWarning ? proposal.risks : proposal.notes)
+        .push_back(upkeep::JoinRemedies({finding.subject + ": " + finding.found, finding.advice}));
   }
   if (plan.bump) {
     proposal.notes.emplace_back("revision: bumped to " + std::to_string(plan.new_revision()) +
@@ -203,13 +203,13 @@ void AddRisks(const ClusterSurvey& survey, const Decision& decision, const resto
     if (survey.has_workload) {
       advice = " To add it later, create its pod or container, and run the command again.";
     }
-    if (!survey.distribution.empty()) advice = {};  // only the distribution can add a machine
+    if (!survey.distribution.empty()) advice = {};  // only the distribution can add a host
     proposal.risks.push_back(
         Remedy(name + " is not in the new cluster, which rejects its old data.").Then(advice));
   }
 }
 
-// The line that says with which state a rebuild or a restore continues.
+// Describes the revision that a rebuild or restore recovers, and whether later writes are lost.
 std::string DescribeKeptState(const ClusterSurvey& survey, const Decision& decision,
                               const restore::Plan& plan) {
   const DataCopy& kept = decision.kept.holders.front();
@@ -245,13 +245,13 @@ std::string DescribeKeptState(const ClusterSurvey& survey, const Decision& decis
 
 void ApplyGuard(const ClusterSurvey& survey, const Decision& decision,
                 const DecisionOptions& options, Proposal& proposal) {
-  // While both clusters keep running, nothing is discarded. The obstacle leads to the real plan.
+  // While both clusters run, nothing is discarded. The blocker says how to get a real plan.
   if (!proposal.changes() && !FindSecondCluster(survey, decision).empty()) return;
   std::vector<std::string> newer;
-  bool goes_back = false;
+  bool rolls_back = false;
   bool is_certain = false;
   for (const Loss& loss : FindLosses(survey, decision.kept)) {
-    // The findings already name an old member whose machine was not reached.
+    // The findings already mention a former member whose host was not reached.
     if (loss.unreached && decision.members[*loss.unreached].condition == Condition::kNotMember)
       continue;
     if (decision.strategy == Strategy::kNone && !loss.is_certain) {
@@ -260,10 +260,10 @@ void ApplyGuard(const ClusterSurvey& survey, const Decision& decision,
       proposal.losses.push_back(loss.text);
     }
     if (loss.needs_choice && !options.has_chosen()) newer.push_back(loss.copy);
-    goes_back = goes_back || loss.needs_choice;
+    rolls_back = rolls_back || loss.needs_choice;
     is_certain = is_certain || (loss.needs_choice && loss.is_certain);
   }
-  if (goes_back && decision.strategy < Strategy::kRebuild) {
+  if (rolls_back && decision.strategy < Strategy::kRebuild) {
     proposal.risks.emplace_back(
         "revision: not bumped, so restart all clients that saw the lost writes, or "
         "their watches and caches will miss changes");
@@ -323,8 +323,8 @@ Proposal ListFacts(const ClusterSurvey& survey, const Decision& decision) {
                      state.has_archive ? "archive" : "backup", cells[0], cells[1], cells[2], "", "",
                      ""});
   }
-  for (const UnusableStore& place : survey.empty_stores) {
-    table.push_back({"backups", place.Place(), place.failure.ok() ? "none" : "unknown", "", "", "",
+  for (const UnusableStore& store : survey.empty_stores) {
+    table.push_back({"backups", store.Place(), store.failure.ok() ? "none" : "unknown", "", "", "",
                      "", "", "", ""});
   }
   table.insert(table.begin(), {"NAME", "PLACE", "STATE", "DATA", "REVISION", "CHANGED", "CLUSTER",
@@ -347,7 +347,7 @@ Proposal Propose(const ClusterSurvey& survey, const Decision& decision,
   proposal.strategy = StrategyName(decision.strategy);
   proposal.reasons = decision.reasons;
   proposal.obstacles = decision.obstacles;
-  // No repair ends such a loop, so the plan runs, but does not leave a healthy cluster.
+  // No repair ends a restart loop, so the plan runs, but the command still fails.
   for (const MemberFacts& each : survey.members) {
     const Status& loop = each.view.restart_loop;
     if (!loop.ok()) proposal.obstacles.push_back(loop.WithContext(each.Label()));
@@ -393,9 +393,9 @@ Proposal Propose(const ClusterSurvey& survey, const Decision& decision,
     proposal.Refuse(options.unconfirmed);
   }
   if (proposal.changes() && proposal.losses.empty()) proposal.losses = {"No writes will be lost."};
-  const bool is_silent =
+  const bool has_no_findings =
       proposal.obstacles.empty() && proposal.findings.empty() && proposal.losses.empty();
-  if (proposal.changes() || !is_silent) return proposal;
+  if (proposal.changes() || !has_no_findings) return proposal;
   // Only the backups show that all members have lost data.
   proposal.action = survey.states.empty() && survey.empty_stores.empty()
                         ? "Nothing is wrong with the members. Data loss was not checked, because "

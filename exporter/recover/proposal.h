@@ -59,7 +59,7 @@ void AddPlan(const restore::Plan& plan, Proposal& proposal);
 
 Status ExplainUnreached(const ClusterSurvey& survey, const MemberFacts& member);
 
-// Formats the proposal as lines of text, without the table, obstacles and next steps.
+// Formats the proposal as lines of text, without the table, blockers and next steps.
 std::vector<std::string> Describe(const Proposal& proposal, const CommandPrinter& printer);
 Json ToJson(const Proposal& proposal, const ClusterSurvey& survey, const Decision& decision,
             const CommandPrinter& printer);

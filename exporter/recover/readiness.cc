@@ -14,7 +14,7 @@
 namespace warden::recover {
 namespace {
 
-// Succeeds if the disk of the directory can be written, or if that is unknown.
+// Succeeds if the directory's file system is writable, or if that is unknown.
 Status CheckNotReadOnly(const Files::Path& directory) {
   if (!IsOnReadOnlyDisk(directory)) return {};
   return Refusal("the disk of " + directory.string() + " is read-only",
@@ -38,7 +38,7 @@ std::vector<Status> FindStartBlockers(const machine::InstalledEtcd& etcd) {
     if (const Status fault = CheckNotReadOnly(directory); !fault.ok()) return {fault};
   }
   std::vector<Files::Path> written = {database, database.parent_path(), log};
-  std::error_code ignored;  // the data is whole, so the directory can be listed
+  std::error_code ignored;  // the data is intact, so the directory can be listed
   for (const auto& entry : std::filesystem::directory_iterator(log, ignored)) {
     if (datadir::IsWalFile(entry.path().string())) written.push_back(entry.path());
   }
@@ -62,7 +62,7 @@ std::vector<Status> FindJoinBlockers(const machine::InstalledEtcd& etcd, const M
   }
   std::vector<Status> faults;
   for (const Finding& each : node.CheckStart(ConditionsOf(etcd, members), Join(entries, ","))) {
-    // The view of the machine already has the other checks.
+    // AddPreflight() already reports the start checks.
     if (each.severity == Severity::kError && !machine::IsStartCheck(each.subject)) {
       faults.push_back(Refusal(each.found, each.advice));
     }
@@ -71,9 +71,9 @@ std::vector<Status> FindJoinBlockers(const machine::InstalledEtcd& etcd, const M
 }
 
 bool IsTooOld(const std::string& version, const mvcc::Contents& contents) {
-  const auto program = datadir::ParseTarget(version);
+  const auto binary = datadir::ParseTarget(version);
   const auto cluster = datadir::ParseTarget(contents.cluster_version);
-  return program.ok() && cluster.ok() && *program < *cluster && !contents.downgrade;
+  return binary.ok() && cluster.ok() && *binary < *cluster && !contents.downgrade;
 }
 
 }  // namespace warden::recover

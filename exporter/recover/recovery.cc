@@ -25,9 +25,9 @@
 namespace warden::recover {
 namespace {
 
-// After so long, a cluster that works again has probably been repaired by hand.
+// After this long, a cluster that works again has probably been repaired manually.
 constexpr Seconds kInterruptionMax{3600};
-// The old data has its old faults, so the members may never work on it.
+// The old data still has its problems, so the members may never become healthy on it.
 constexpr Seconds kWaitAfterUndo{30};
 constexpr const char* kContinueStrategy = "continue";
 constexpr const char* kUndoStrategy = "undo";
@@ -57,7 +57,7 @@ std::string DescribeChoice(const Options& options) {
 Status CheckNoOldMemberStays(const ClusterSurvey& survey, const restore::Plan& plan) {
   const Members planned = ParseMembers(plan.InitialCluster());
   for (const Member& old : plan.snapshot.members) {
-    const auto hears = [&](const MemberFacts& each) {
+    const auto reaches_it = [&](const MemberFacts& each) {
       return std::ranges::find_first_of(old.peer_urls, each.view.listening) != old.peer_urls.end();
     };
     // A member that has switched between http and https has another URL, but the same address.
@@ -66,7 +66,7 @@ Status CheckNoOldMemberStays(const ClusterSurvey& survey, const restore::Plan& p
                                         etcd::AddressOf) != each.peer_urls.end();
     };
     if (FindIn(planned, old) != nullptr || std::ranges::any_of(planned, has_address)) continue;
-    if (std::ranges::none_of(survey.members, hears)) continue;
+    if (std::ranges::none_of(survey.members, reaches_it)) continue;
     return Refusal("something is still listening on " + Join(old.peer_urls, ",") +
                        ", where the snapshot had a member that is not in the new cluster",
                    "stop it, or add --ignore peers-down if it belongs to another cluster");
@@ -87,13 +87,13 @@ Result<std::unique_ptr<Recovery>> Recovery::Open(const Options& options, const s
   auto recovery = std::make_unique<Recovery>(options, env, std::move(agents));
   ClusterSurvey& survey = recovery->agents_->survey();
   recovery->backups_.List(survey);
-  const WallTime asked = env.clock.Now();
+  const WallTime surveyed_at = env.clock.Now();
   WARDEN_RETURN_IF_ERROR(SurveyCluster(*recovery->agents_, options, env));
   WARDEN_RETURN_IF_ERROR(recovery->control_plane_.Inspect());
-  recovery->stored_.SetApiServer(recovery->control_plane_.SavedApiServer());
+  recovery->direct_store_.SetApiServer(recovery->control_plane_.SavedApiServer());
   if (env.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
   IdentifyMembers(survey.members);
-  recovery->stored_.AddLoss(survey, asked);
+  recovery->direct_store_.AddLoss(survey, surveyed_at);
   recovery->decision_ = {.members = AssessMembers(survey, ListCopies(survey))};
   recovery->FindJournal();
   return recovery;
@@ -103,10 +103,10 @@ Recovery::Recovery(const Options& options, const Env& env, std::unique_ptr<Agent
     : options_(options),
       env_(env),
       agents_(std::move(agents)),
-      stored_(options, env),
+      direct_store_(options, env),
       backups_(options.daemon && !options.cluster.backup
                    ? static_cast<BackupStore&>(*options.daemon)
-                   : stored_),
+                   : direct_store_),
       planner_(*agents_, backups_, options, env) {}
 
 void Recovery::FindJournal() {
@@ -170,7 +170,7 @@ bool Recovery::IsUndoStuck() {
 Status Recovery::ProposeContinuation() {
   const std::string restore = "restore " + journal_.id;
   const std::string interrupted = restore + " was interrupted at " + Absolute(journal_.updated);
-  const Remedy end_it("cancel this restore with ", UndoCommand());
+  const Remedy cancel("cancel this restore with ", UndoCommand());
   if (journal_.stage == Stage::kUndoing) {
     return Refusal("the undo of " + restore + " is not finished", {"run ", UndoCommand()});
   }
@@ -192,11 +192,11 @@ Status Recovery::ProposeContinuation() {
                    {"finish it with ", {"recover"}, ", and then run this command again"});
   }
   const std::vector<std::string> ahead = DescribeWritesAhead(survey, *plan_);
-  // A choice such as "latest" has had another meaning at that time.
+  // A source such as "latest" referred to different data when the restore began.
   if (is_old && (old_works || (!is_swapped && !ahead.empty()))) {
     const char* since =
         old_works ? "the members are now serving different data" : "newer data exists";
-    return Refusal(interrupted + ", and " + since, end_it);
+    return Refusal(interrupted + ", and " + since, cancel);
   }
   proposal_.strategy = kContinueStrategy;
   proposal_.reasons = {"A restore was interrupted in the stage \"" +
@@ -218,7 +218,7 @@ Status Recovery::ProposeContinuation() {
     return Refusal(restore + " is not finished, and would discard writes to the old cluster",
                    AdviseContinueOrUndo(journal_));
   }
-  return Refusal(restore + " is not finished, and the old cluster has been running since", end_it);
+  return Refusal(restore + " is not finished, and the old cluster has been running since", cancel);
 }
 
 Status Recovery::PreviewRestore() {
@@ -243,15 +243,15 @@ Status Recovery::PreviewRestore() {
 Status Recovery::CheckReadiness() {
   WARDEN_ASSIGN_OR_RETURN(const Indexes members,
                           DryRunAllStrategies(*agents_, decision_, options_, env_));
-  const bool is_ours = agents_->survey().distribution.empty();
-  (is_ours ? AddReadiness : AddHandoverReadiness)(agents_->survey(), members, proposal_);
+  const bool is_self_managed = agents_->survey().distribution.empty();
+  (is_self_managed ? AddReadiness : AddHandoverReadiness)(agents_->survey(), members, proposal_);
   return {};
 }
 
 Status Recovery::ProposeNewRecovery() {
   WARDEN_RETURN_IF_ERROR(control_plane_.obstacle());
   const Status planned = planner_.Run();
-  // A check that was interrupted on a host must not pass for a failed one.
+  // An interrupted check on a host must not be reported as a failed one.
   if (env_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
   decision_ = planner_.decision();
   if (planned.ok()) plan_ = planner_.plan();
@@ -276,7 +276,7 @@ Indexes Recovery::MembersToChange() const {
   return participants_.empty() ? decision_.to_replace : participants_;
 }
 
-void Recovery::AddWorkloadRemarks() {
+void Recovery::AddWorkloadNotes() {
   if (!options_.workload || !proposal_.changes()) return;
   proposal_.notes.emplace_back(options_.workload->DescribeStop());
   const std::string lost = agents_->survey().LabelsOf(agents_->WithoutVolume(MembersToChange()));
@@ -287,9 +287,9 @@ void Recovery::AddWorkloadRemarks() {
 void Recovery::ProposeRecovery() {
   const bool is_stuck = IsUndoStuck();
   const std::string last_id = journal_.id;
-  const bool is_given_up =
+  const bool is_abandoned =
       journal_.stage == Stage::kUndoing && IsUndoAbandoned(agents_->survey(), journal_);
-  const bool is_open = (journal_.is_unfinished() && !is_stuck && !is_given_up) ||
+  const bool is_open = (journal_.is_unfinished() && !is_stuck && !is_abandoned) ||
                        (journal_.stage == Stage::kDone && is_journal_behind_);
   const bool continues = is_open && !HasLostRestoredData(agents_->survey(), journal_);
   proposal_ = ListFacts(agents_->survey(), decision_);
@@ -301,7 +301,7 @@ void Recovery::ProposeRecovery() {
         " cannot be finished, because old data is missing. Data that it "
         "has moved to *.restore-* is kept there, and is not used.");
   }
-  if (is_given_up && !is_stuck && proposal_.changes()) {
+  if (is_abandoned && !is_stuck && proposal_.changes()) {
     proposal_.findings.emplace_back("The undo of restore " + last_id +
                                         " was interrupted before it put old data back. The plan "
                                         "continues with the restored data; ",
@@ -310,7 +310,7 @@ void Recovery::ProposeRecovery() {
   if (is_open && !continues && participants_.empty()) {
     proposal_.AddStep({"Run ", {"recover"}, " again to finish restore " + last_id + "."});
   }
-  if (proposed.ok()) return AddWorkloadRemarks();
+  if (proposed.ok()) return AddWorkloadNotes();
   if (!proposal_.changes()) proposal_.losses.clear();
   proposal_.Refuse(proposed);
 }
@@ -348,7 +348,7 @@ void Recovery::ProposeUndo() {
   if (journal_.stage < Stage::kSwapping) {
     proposal_.outcome = "The restore was cancelled. No data was replaced.";
     proposal_.action = "Cancel restore " + journal_.id + ", which has replaced no data.";
-    return AddWorkloadRemarks();
+    return AddWorkloadNotes();
   }
   if (IsSwapped(survey, journal_)) {
     proposal_.losses = {DescribeUndoneWrites(survey, plan_.value())};
@@ -367,7 +367,7 @@ void Recovery::ProposeUndo() {
   proposal_.AddStep({"If another etcd-warden instance reports data loss after the undo, run ",
                      {.command = "backup adopt", .runs_elsewhere = true},
                      " there."});
-  AddWorkloadRemarks();
+  AddWorkloadNotes();
 }
 
 Status Recovery::Remaining() const {
@@ -375,11 +375,11 @@ Status Recovery::Remaining() const {
   return proposal_.obstacles.front().WithCode(Code::kFailedPrecondition);
 }
 
-// The operator can have read the plan for a long time.
+// The cluster may have changed while the operator was reading the plan.
 Status Recovery::CheckNothingHasChanged() {
   WARDEN_RETURN_IF_ERROR(recovery_point::ConfirmLeaders(plan_.value().kept_leaders,
                                                         etcd::OptionsOf(options_.cluster), env_));
-  // Then the plan has said that each write until the stop is lost.
+  // In this case, the plan already warned that all writes until the stop will be lost.
   const bool has_worked = std::ranges::any_of(
       participants_, [&](std::size_t i) { return agents_->survey().Works(agents_->member(i)); });
   if (has_worked && options_.decision_options().has_chosen()) return {};
@@ -388,7 +388,8 @@ Status Recovery::CheckNothingHasChanged() {
   for (const std::size_t i : participants_) {
     const MemberFacts& member = agents_->member(i);
     const LiveMember* live = member.view.Find(member.member);
-    // Without a named state, the plan replaces a working cluster only if that is empty.
+    // Unless the operator chose the source, the plan replaces a working cluster only if it is
+    // empty.
     if (live == nullptr || !live->works || live->revision <= 1) continue;
     return {Code::kAborted, member.Label() + " started accepting writes, so nothing was changed",
             "run the command again"};

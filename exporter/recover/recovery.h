@@ -29,7 +29,7 @@ class Recovery {
                                                 const Env& env);
   Recovery(const Options& options, const Env& env, std::unique_ptr<AgentPool> agents);
 
-  // Call exactly one of these to fill in proposal(). Errors and refusals become its obstacles. If a
+  // Call exactly one of these to fill in proposal(). Errors and refusals become its blockers. If a
   // restore was interrupted, ProposeRecovery() normally proposes to continue it.
   void ProposeRecovery();
   void ProposeUndo();
@@ -38,9 +38,9 @@ class Recovery {
     return ToJson(proposal_, agents_->survey(), decision_, env_.progress.printer());
   }
 
-  // Carries out the proposal. Even after a successful repair, it fails if obstacles remain.
+  // Carries out the proposal. Even after a successful repair, it fails if blockers remain.
   Status Execute();
-  // Returns the first obstacle as kFailedPrecondition, or OK if there is none.
+  // Returns the first blocker as kFailedPrecondition, or OK if there is none.
   Status Remaining() const;
   std::vector<std::string> Transcript() const { return agents_->Transcript(); }
 
@@ -58,7 +58,7 @@ class Recovery {
   // Reports which strategies would succeed on a cluster that is currently healthy.
   Status CheckReadiness();
   Indexes MembersToChange() const;
-  void AddWorkloadRemarks();
+  void AddWorkloadNotes();
   Status CheckNothingHasChanged();
   Status RestoreAll();
   // After a restore from a destination: tells it about the new cluster, and adds the next step.
@@ -68,8 +68,8 @@ class Recovery {
   const Options& options_;
   const Env& env_;
   std::unique_ptr<AgentPool> agents_;
-  DirectBackupStore stored_;
-  BackupStore& backups_;  // `stored_` if backups are configured here, otherwise the daemon's
+  DirectBackupStore direct_store_;
+  BackupStore& backups_;  // `direct_store_`, or the daemon's if none is configured
   Planner planner_;
   LostControlPlane control_plane_{*agents_, options_, env_};
   Decision decision_;

@@ -14,7 +14,7 @@
 namespace warden::recover {
 namespace {
 
-Status AskReadiness(AgentPool& agents, const Decision& decision) {
+Status CollectReadiness(AgentPool& agents, const Decision& decision) {
   const Indexes members = decision.With(
       {Condition::kWorking, Condition::kNotWorking, Condition::kStopped, Condition::kLost});
   return AgentPool::ForAll(members, [&](std::size_t i) {
@@ -27,7 +27,7 @@ Status AskReadiness(AgentPool& agents, const Decision& decision) {
   });
 }
 
-// The preview of `member replace` asks the cluster, so the other voters must work.
+// The dry run of `member replace` queries the cluster, so the other voting members must work.
 void PreviewReplacement(AgentPool& agents, std::size_t index, Indexes others,
                         const Options& options) {
   std::optional<Readiness>& readiness = agents.survey().members[index].readiness;
@@ -56,10 +56,10 @@ Result<Journal> PlanTrialRebuild(AgentPool& agents, const Indexes& members, cons
   WARDEN_RETURN_IF_ERROR(
       machine::CheckRoom(env.files, ScratchDirectory(), snapshot.size_bytes).status());
 
-  restore::PlanWishes wishes;
-  SetMembers(agents.survey(), members, wishes);
+  restore::PlanWishes settings;
+  SetMembers(agents.survey(), members, settings);
   WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan,
-                          restore::MakePlan(source, wishes, env.clock.Now()));
+                          restore::MakePlan(source, settings, env.clock.Now()));
   Journal journal;
   journal.id = plan.id;
   journal.plan = DumpJson(restore::ToJson(plan));
@@ -93,7 +93,7 @@ std::string JoinWithOr(const std::vector<std::string>& words) {
 }  // namespace
 
 Status DryRunRepair(AgentPool& agents, const Decision& decision, const Options& options) {
-  WARDEN_RETURN_IF_ERROR(AskReadiness(agents, decision));
+  WARDEN_RETURN_IF_ERROR(CollectReadiness(agents, decision));
   const Indexes working = decision.With({Condition::kWorking});
   if (decision.to_start.empty() && decision.to_replace.size() == 1 && !working.empty()) {
     PreviewReplacement(agents, decision.to_replace.front(), working, options);
@@ -103,7 +103,7 @@ Status DryRunRepair(AgentPool& agents, const Decision& decision, const Options& 
 
 Result<Indexes> DryRunAllStrategies(AgentPool& agents, const Decision& decision,
                                     const Options& options, const Env& env) {
-  WARDEN_RETURN_IF_ERROR(AskReadiness(agents, decision));
+  WARDEN_RETURN_IF_ERROR(CollectReadiness(agents, decision));
   WARDEN_RETURN_IF_ERROR(PreviewRebuild(agents, decision, options, env));
   const Indexes working = decision.With({Condition::kWorking});
   if (working.size() < kMembersToReplaceOne) return working;

@@ -41,8 +41,8 @@ Result<upkeep::ReplaceVerdict> ReplaceRemotely(const std::string& member, bool r
   }
   WARDEN_RETURN_IF_ERROR(agents->CreateLostVolumes({index}));
   request.step = Step::kReplace;
-  WARDEN_ASSIGN_OR_RETURN(const auto answer, agents->Ask(index, request, {.shows_steps = true}));
-  return ReadRecord<upkeep::ReplaceVerdict>(answer);
+  WARDEN_ASSIGN_OR_RETURN(const auto response, agents->Ask(index, request, {.shows_steps = true}));
+  return ReadRecord<upkeep::ReplaceVerdict>(response);
 }
 
 }  // namespace warden::recover

@@ -9,11 +9,11 @@
 namespace warden::recover {
 namespace {
 
-constexpr Seconds kStartTime{120};
-constexpr Seconds kBetweenNotices{15};
-constexpr Seconds kLastCheckTime{30};
+constexpr Seconds kStartTimeout{120};
+constexpr Seconds kNoticeInterval{15};
+constexpr Seconds kFinalCheckTimeout{30};
 
-// Another run has a new plan only if the data is to blame.
+// Another run would produce a different plan only if the data caused the failure.
 Remedy AdviseOnFailedStart(const MemberFacts& member, machine::EndCause cause) {
   if (NeedsOperator(cause)) return AdviseOnEnd(cause, member.Label());
   using machine::EndCause;
@@ -49,10 +49,11 @@ Status ExplainNotWorking(const LiveView& view, const LiveMember* live) {
 }
 
 Status ReplaceInTurn(AgentPool& agents, const Decision& decision, const Options& options) {
-  Indexes whole = decision.With({Condition::kWorking, Condition::kNotWorking, Condition::kStopped});
+  Indexes intact =
+      decision.With({Condition::kWorking, Condition::kNotWorking, Condition::kStopped});
   const Indexes& lost = decision.to_replace;
   Indexes reached = lost;
-  std::ranges::copy_if(whole, std::back_inserter(reached),
+  std::ranges::copy_if(intact, std::back_inserter(reached),
                        [&](std::size_t i) { return agents.member(i).host_facts.has_value(); });
   const auto await = [&](const Indexes& members) {
     return AgentPool::ForAll(reached, [&](std::size_t i) {
@@ -65,19 +66,19 @@ Status ReplaceInTurn(AgentPool& agents, const Decision& decision, const Options&
   for (std::size_t later = 1; later < lost.size(); ++later) {
     const std::string title = "Remove " + agents.member(lost[later]).Label() + " until its turn";
     WARDEN_RETURN_IF_ERROR(agents.AskAll(
-        title, {lost[later]}, {.step = Step::kRemove, .members = agents.MembersAt(whole)}));
+        title, {lost[later]}, {.step = Step::kRemove, .members = agents.MembersAt(intact)}));
   }
   for (const std::size_t next : lost) {
     const MemberFacts& member = agents.member(next);
     const AgentRequest request =
-        ReplaceRequest(Step::kReplace, agents.MembersAt(whole), member.member, options.ignored);
+        ReplaceRequest(Step::kReplace, agents.MembersAt(intact), member.member, options.ignored);
     WARDEN_RETURN_IF_ERROR(agents.AskAll("Replace " + member.Label(), {next}, request));
-    whole.push_back(next);
+    intact.push_back(next);
   }
   return lost.empty() ? Status() : await({});
 }
 
-// A database with a wrong byte starts like any other.
+// etcd starts normally on a database with a corrupt value, so only the hashes reveal it.
 Status CheckHashes(AgentPool& agents, const Indexes& members) {
   if (members.size() < 2) return {};
   WARDEN_ASSIGN_OR_RETURN(
@@ -123,7 +124,7 @@ Status AwaitMember(AgentPool& agents, std::size_t index, SteadyTime end, const E
     }
     if (env.clock.Steady() >= next_notice && why.cause() != printed) {
       printed = why.cause();
-      next_notice = env.clock.Steady() + kBetweenNotices;
+      next_notice = env.clock.Steady() + kNoticeInterval;
       agents.Print("  " + member.Label() + ": waiting for a linearizable read: " + printed);
     }
     Pause(Milliseconds(300), env.stop);
@@ -146,7 +147,7 @@ Result<std::size_t> ExecuteRepair(AgentPool& agents, const Decision& decision,
     largest = std::max(largest, static_cast<std::int64_t>(readiness->database_bytes));
   }
   const Milliseconds limit =
-      std::min<Milliseconds>(options.timeout, kStartTime + etcd::ScanTime(largest));
+      std::min<Milliseconds>(options.timeout, kStartTimeout + etcd::ScanTime(largest));
   const Indexes& started = decision.to_start;
   if (!started.empty()) {
     const auto start = [&](std::size_t i) {
@@ -157,7 +158,7 @@ Result<std::size_t> ExecuteRepair(AgentPool& agents, const Decision& decision,
   }
   WARDEN_RETURN_IF_ERROR(ReplaceInTurn(agents, decision, options));
   Indexes others = decision.to_replace;
-  // With an obstacle, a member that runs is known to stay without a quorum.
+  // If there is a blocker, a member that is running but not working is not expected to recover.
   for (const std::size_t i : decision.With({Condition::kWorking, Condition::kNotWorking})) {
     const bool should_work =
         decision.obstacles.empty() || decision.members[i].condition == Condition::kWorking;
@@ -171,8 +172,8 @@ Result<std::size_t> ExecuteRepair(AgentPool& agents, const Decision& decision,
 }
 
 Status CheckNoProblemRemains(AgentPool& agents, std::size_t member, const Env& env) {
-  // A single look can coincide with an election.
-  WARDEN_RETURN_IF_ERROR(AwaitMember(agents, member, env.clock.Steady() + kLastCheckTime, env));
+  // Wait first, because a single query could coincide with an election.
+  WARDEN_RETURN_IF_ERROR(AwaitMember(agents, member, env.clock.Steady() + kFinalCheckTimeout, env));
   std::vector<LiveView> views(agents.survey().members.size());
   WARDEN_RETURN_IF_ERROR(AgentPool::ForAll(agents.Reached(), [&](std::size_t i) {
     WARDEN_ASSIGN_OR_RETURN(views[i], agents.AskFor<LiveView>(i, {.step = Step::kAsk}));
@@ -190,12 +191,13 @@ Status CheckNoProblemRemains(AgentPool& agents, std::size_t member, const Env& e
   if (!own->fault.ok()) {
     return Refusal("the members run, but " + name + " " + own->fault.cause(), own->fault.remedy());
   }
-  Indexes apart = agents.Reached();
-  std::erase_if(apart, [&](std::size_t i) {
+  Indexes in_other_cluster = agents.Reached();
+  std::erase_if(in_other_cluster, [&](std::size_t i) {
     return find_working(i) == nullptr || views[i].cluster_id == views[member].cluster_id;
   });
-  if (apart.empty()) return {};
-  return Refusal("a second cluster accepts writes on " + agents.survey().LabelsOf(apart), again);
+  if (in_other_cluster.empty()) return {};
+  return Refusal("a second cluster accepts writes on " + agents.survey().LabelsOf(in_other_cluster),
+                 again);
 }
 
 Status TakeBackup(AgentPool& agents, std::size_t member, const Options& options,

@@ -115,7 +115,7 @@ void AgentRequest::ListFields(RecordFields& fields) {
 
 AgentRequest ReplaceRequest(Step step, Members others, const Member& member,
                             std::vector<std::string> ignored) {
-  others.push_back(member);  // a password goes only to endpoints that are named
+  others.push_back(member);  // the password is sent only to listed endpoints
   return {.step = step,
           .members = std::move(others),
           .ignored = std::move(ignored),

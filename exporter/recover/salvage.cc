@@ -29,7 +29,7 @@ Status CheckRoomToSalvage(Files& files, const machine::InstalledEtcd& etcd, cons
   return machine::CheckRoom(files, scratch, needed).status();
 }
 
-// The files of an image, for as long as the object lives.
+// Keeps a container image mounted for the lifetime of the object.
 class MountedImage {
  public:
   MountedImage(const std::string& image, Path directory) : directory_(std::move(directory)) {
@@ -53,7 +53,7 @@ class MountedImage {
   Status status_;
 };
 
-// The settings of most distributions do not show the version, and their data does.
+// Most distributions' settings do not show the etcd version, so it is read from the database.
 Result<std::string> FindVersionForLog(const machine::InstalledEtcd& etcd, const Env& env) {
   if (etcd.distribution.empty() || !etcd.program.empty()) {
     return machine::FindProgramVersion(etcd, env);
@@ -66,11 +66,11 @@ Result<std::string> FindVersionForLog(const machine::InstalledEtcd& etcd, const 
 }
 
 // The member's own binary, and the one in its image.
-std::vector<Path> ListOwnPrograms(const machine::InstalledEtcd& etcd, const Path& scratch,
+std::vector<Path> ListOwnBinaries(const machine::InstalledEtcd& etcd, const Path& scratch,
                                   const Env& env) {
-  std::vector<Path> programs;
-  if (!etcd.program.empty()) programs.push_back(etcd.program);
-  if (etcd.image.empty()) return programs;
+  std::vector<Path> binaries;
+  if (!etcd.program.empty()) binaries.push_back(etcd.program);
+  if (etcd.image.empty()) return binaries;
 
   std::error_code error;
   std::filesystem::create_directory(scratch / "image", error);
@@ -80,12 +80,12 @@ std::vector<Path> ListOwnPrograms(const machine::InstalledEtcd& etcd, const Path
   }
   if (std::filesystem::copy_file(scratch / "image/usr/local/bin/etcd", scratch / "etcd",
                                  std::filesystem::copy_options::overwrite_existing, error)) {
-    programs.push_back(scratch / "etcd");
+    binaries.push_back(scratch / "etcd");
   }
-  return programs;
+  return binaries;
 }
 
-// IDs sort by time.
+// Returns the newest snapshot that an earlier recovery saved. Backup IDs sort by time.
 std::optional<Path> FindNewestSaved(Files& files, const Path& directory) {
   const auto entries = files.List(directory).IgnoreError("the refusal asks for a base");
   if (!entries) return std::nullopt;
@@ -109,15 +109,15 @@ Result<salvage::Report> SalvageCopy(const Path& data_dir, const Path& snapshot,
                    "to keep this member's data, use --from-member NAME");
   }
   const Path scratch = snapshot.parent_path();
-  const auto list_programs = [&] {
+  const auto list_binaries = [&] {
     const auto installed = machine::FindInstalled(env.files, machine::ThisMachine())
                                .IgnoreError("the report says if no etcd was found");
     if (!installed || installed->empty()) return std::vector<Path>();
-    return ListOwnPrograms(installed->front(), scratch, env);
+    return ListOwnBinaries(installed->front(), scratch, env);
   };
   const salvage::Request request{.data_dir = data_dir,
                                  .accepts_short_wal = true,  // the plan lists the risk
-                                 .etcd_programs = list_programs,
+                                 .etcd_programs = list_binaries,
                                  .scratch = scratch,
                                  .timeout = timeout};
   Result<salvage::Report> report = salvage::Salvage(request, snapshot, env);
@@ -150,9 +150,9 @@ Status SalvageSteps::Check() const {
   WARDEN_RETURN_IF_ERROR(CheckRoomToSalvage(env.files, etcd, scratch));
   WARDEN_ASSIGN_OR_RETURN(const std::string version, FindVersionForLog(etcd, env));
   WARDEN_ASSIGN_OR_RETURN(const datadir::Target target, datadir::ParseTarget(version));
-  for (const auto& named : {ListOwnPrograms(etcd, scratch, env), std::vector<Path>()}) {
-    const drill::EtcdPrograms programs = drill::FindEtcdPrograms(named, env.After(timeout), target);
-    if (std::ranges::count(programs.found, target, &drill::EtcdProgram::target) > 0) return {};
+  for (const auto& named : {ListOwnBinaries(etcd, scratch, env), std::vector<Path>()}) {
+    const drill::EtcdPrograms binaries = drill::FindEtcdPrograms(named, env.After(timeout), target);
+    if (std::ranges::count(binaries.found, target, &drill::EtcdProgram::target) > 0) return {};
   }
   return Refusal("replaying the WAL requires etcd " + version + ", which was not found",
                  "put this etcd into /usr/local/bin");
@@ -163,7 +163,7 @@ SalvageResult SalvageSteps::Replay(bool is_intact, bool has_base) const {
                            .wal_dir = etcd.wal_dir,
                            .trusts_database = is_intact,
                            .accepts_short_wal = true,  // the plan lists the risk
-                           .etcd_programs = [&] { return ListOwnPrograms(etcd, scratch, env); },
+                           .etcd_programs = [&] { return ListOwnBinaries(etcd, scratch, env); },
                            .scratch = scratch,
                            .timeout = timeout};
   if (has_base) request.snapshots = {base()};

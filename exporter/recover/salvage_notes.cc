@@ -131,13 +131,12 @@ Findings RemarkOnSalvagedCopy(const Files::Path& data_dir, const salvage::Report
     risks.emplace_back("its WAL is incomplete, so later writes may be missing");
   if (report.has_v2_keys) risks.emplace_back("keys from the v2 API are not restored");
 
-  Findings remarks = {{.severity = Severity::kNote,
-                       .subject = data_dir.string(),
-                       .found = DescribeRecovered(report)}};
+  Findings notes = {{.severity = Severity::kNote,
+                     .subject = data_dir.string(),
+                     .found = DescribeRecovered(report)}};
   for (const std::string& risk : risks)
-    remarks.push_back(
-        {.severity = Severity::kWarning, .subject = data_dir.string(), .found = risk});
-  return remarks;
+    notes.push_back({.severity = Severity::kWarning, .subject = data_dir.string(), .found = risk});
+  return notes;
 }
 
 bool LeavesDataBehind(const ClusterSurvey& survey, const Decision& decision) {

@@ -44,7 +44,7 @@ mvcc::HistorySummary SummarizeSalvaged(const MemberData& data, const salvage::Re
   history.confirmed_revision =
       std::min(report.base.revision.value_or(revision) + committed, revision);
 
-  // The WAL only speaks for a snapshot that has all of its writes.
+  // The WAL summary describes the snapshot only if the snapshot has all of the WAL's writes.
   if (history.log && history.log->all.last_index > report.last_index) history.log.reset();
   if (history.log) history.log->all.pending = history.log->confirmed.pending = 0;
   if (data.state == DataState::kIntact) return history;

@@ -72,7 +72,7 @@ Status Salvager::SendBackup(std::size_t index, const BackupState& state) {
   if (options_.cluster.backup) wanted.source.cluster = &options_.cluster;
   std::optional<Status> sent;
   wanted.on_verified = [&](const Files::Path& file) { return sent.emplace(SendBase(index, file)); };
-  const Status planned = stored_.CreatePlan(std::move(wanted), state.daemon).status();
+  const Status planned = store_.CreatePlan(std::move(wanted), state.daemon).status();
   return sent.value_or(planned);
 }
 
@@ -182,7 +182,7 @@ Status Salvager::RebuildPartially(std::size_t index) {
   WARDEN_RETURN_IF_ERROR(Fetch(index));
   member.salvage.partial = *report;
 
-  // It is never sampled, because a matching record would not prove that the earlier ones are there.
+  // Partial data is not sampled: a matching record would not imply that earlier ones are present.
   const mvcc::HistorySummary& own = member.host_facts.value().data.history;
   return Admit(index, {.cluster_id = own.cluster_id, .revision = report->revision}).status();
 }
@@ -198,9 +198,9 @@ Status Salvager::CountLaterWrites(const Database& snapshot, std::int64_t revisio
 
     WARDEN_ASSIGN_OR_RETURN(const LastPuts last,
                             ReadLastPuts(snapshot.keys(), revision, env_.stop));
-    const auto answer = agents_.Ask(i, {.step = Step::kCountLaterWrites, .last_puts = last})
-                            .IgnoreError("the guard then reports the WAL as not compared");
-    const auto count = answer ? FindInteger(*answer, "count") : std::nullopt;
+    const auto response = agents_.Ask(i, {.step = Step::kCountLaterWrites, .last_puts = last})
+                              .IgnoreError("the guard then reports the WAL as not compared");
+    const auto count = response ? FindInteger(*response, "count") : std::nullopt;
     if (count) kept.later_writes[i] = *count;
   }
   return {};

@@ -13,9 +13,9 @@ namespace warden::recover {
 // member's files are unusable, the methods succeed and record the reason in its SalvageAttempts.
 class Salvager {
  public:
-  Salvager(AgentPool& agents, BackupStore& stored, Sampler& sampler, const Options& options,
+  Salvager(AgentPool& agents, BackupStore& store, Sampler& sampler, const Options& options,
            const Env& env)
-      : agents_(agents), stored_(stored), sampler_(sampler), options_(options), env_(env) {}
+      : agents_(agents), store_(store), sampler_(sampler), options_(options), env_(env) {}
 
   // The path of the member's snapshot on this host.
   Result<Files::Path> SnapshotOf(std::size_t index);
@@ -27,7 +27,7 @@ class Salvager {
   Status RebuildPartially(std::size_t index);
 
   // If `source` is a copy of a data directory, replaces it with a snapshot of that. Returns the
-  // remarks for the plan.
+  // notes for the plan.
   Result<Findings> ConvertDirectory(std::string& source);
 
   // Tells the guard how far the WALs of damaged members go beyond the data that is kept.
@@ -48,7 +48,7 @@ class Salvager {
   Result<Database> Admit(std::size_t index, mvcc::HistorySummary history);
 
   AgentPool& agents_;
-  BackupStore& stored_;
+  BackupStore& store_;
   Sampler& sampler_;
   const Options& options_;
   const Env& env_;

@@ -29,7 +29,7 @@ Status Sampler::SampleAll(const mvcc::SamplePoints& points) {
     if (member.salvage.applied) member.salvage.applied->samples.entries = known.samples.entries;
     return Status();
   }));
-  for (BackupState& state : survey.states) stored_.Sample(points, state);
+  for (BackupState& state : survey.states) store_.Sample(points, state);
   for (const Snapshot& snapshot : snapshots_) {
     WARDEN_RETURN_IF_ERROR(SampleSnapshot(snapshot, points));
   }
@@ -52,8 +52,8 @@ bool Sampler::SampleUndecidedCopies() {
       is_undecided = is_undecided || contains == mvcc::Answer::kUnknown;
       is_contained = is_contained || contains == mvcc::Answer::kYes;
     }
-    if (!is_undecided || is_contained || !stored_.Download(state)) continue;
-    stored_.Sample(done_, state);
+    if (!is_undecided || is_contained || !store_.Download(state)) continue;
+    store_.Sample(done_, state);
     has_sampled = true;
   }
   return has_sampled;

@@ -15,8 +15,8 @@ namespace warden::recover {
 // The references must outlive the sampler.
 class Sampler {
  public:
-  Sampler(AgentPool& agents, BackupStore& stored, std::stop_token stop)
-      : agents_(agents), stored_(stored), stop_(std::move(stop)) {}
+  Sampler(AgentPool& agents, BackupStore& store, std::stop_token stop)
+      : agents_(agents), store_(store), stop_(std::move(stop)) {}
 
   // Samples members and backups until the comparison asks for no further points.
   Status Complete();
@@ -36,7 +36,7 @@ class Sampler {
   Status SampleAll(const mvcc::SamplePoints& points);
 
   AgentPool& agents_;
-  BackupStore& stored_;
+  BackupStore& store_;
   const std::stop_token stop_;
   std::vector<Snapshot> snapshots_;
   mvcc::SamplePoints done_;

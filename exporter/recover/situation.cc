@@ -9,7 +9,7 @@
 namespace warden::recover {
 namespace {
 
-// The id from the WAL, or else from the list that has led to the host.
+// Returns the member ID from the WAL, or else from the member list that led to the host.
 std::uint64_t ClaimedId(const MemberFacts& host) {
   return host.host_facts ? host.host_facts->data.member_id.value_or(host.member.id)
                          : host.member.id;
@@ -20,7 +20,7 @@ bool AreSplit(const HostFacts& one, const HostFacts& other) {
   const auto ids = [](const MemberData& data) -> etcd::MemberIdentity {
     return {data.history.cluster_id.value_or(0), data.member_id.value_or(0)};
   };
-  // An only member is its own quorum, so it runs separately as soon as it starts.
+  // A single member is its own quorum, so it runs separately as soon as it starts.
   const bool are_alone = one.data.members.size() == 1 && other.data.members.size() == 1 &&
                          SharePeerUrl(one.data.members.front(), other.data.members.front());
   // With different addresses, the member list tells the original from its copy.
@@ -42,7 +42,7 @@ void IdentifyMembers(std::vector<MemberFacts>& members) {
   for (MemberFacts& host : members) {
     if (!host.host_facts || !host.host_facts->data.member_id) continue;
     Member& own = host.host_facts->member;
-    // If several hosts claim an id, all but one have a copy, so the id proves nothing.
+    // If several hosts claim an ID, all but one have copied data, so the ID identifies none.
     const bool is_unique = std::ranges::count(members, ClaimedId(host), ClaimedId) == 1;
     host.member.id = own.id = is_unique || host.is_split ? ClaimedId(host) : 0;
     // The data of a split cluster has the same peer URL on every host, usually localhost.
@@ -80,16 +80,16 @@ bool MemberFacts::IsCalled(const std::string& typed) const {
 }
 
 const LiveView* ClusterSurvey::ViewOf(const MemberFacts& member) const {
-  // A member that has founded a cluster of its own tells its list only to its own machine.
+  // A member that has formed its own cluster is listed only in the view from its own host.
   std::vector<const LiveView*> views = {&member.view, &own_view};
   for (const MemberFacts& each : members) views.push_back(&each.view);
-  const LiveView* answered = nullptr;
+  const LiveView* responding = nullptr;
   for (const LiveView* view : views) {
     const LiveMember* live = view->Find(member.member);
     if (live != nullptr && live->works) return view;
-    if (live != nullptr && live->answers && answered == nullptr) answered = view;
+    if (live != nullptr && live->responds && responding == nullptr) responding = view;
   }
-  return answered;
+  return responding;
 }
 
 const LiveMember* ClusterSurvey::LiveOf(const MemberFacts& member) const {

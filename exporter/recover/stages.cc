@@ -33,8 +33,8 @@ const char* OutcomeOf(Stage stage) {
 AgentRequest RestoreCoordinator::RequestFor(Step step, std::size_t member, const Decision& decision,
                                             const Journal& journal) const {
   AgentRequest request{.step = step, .journal = journal, .ignored = options_.ignored};
-  // The operator has seen that this data is lost, or the checks have passed before the first stage.
-  // Only a snapshot that the operator has named can belong to the wrong cluster.
+  // Skip these checks if the operator saw that the data is lost, or if they passed before the first
+  // stage. Only a snapshot that the operator specified can belong to the wrong cluster.
   const MemberAssessment& found = decision.members[member];
   const bool is_settled = journal.stage != Stage::kPrepared || found.condition == Condition::kLost;
   const bool is_from_elsewhere = options_.plan || !options_.source.source.empty();
@@ -129,7 +129,7 @@ Status RestoreCoordinator::Compare(const Indexes& members, const Journal& journa
 
 Status RestoreCoordinator::Restore(const Indexes& members, const Decision& decision,
                                    Journal journal) {
-  // A machine that has rebooted meanwhile can run an old member, or lack a new one.
+  // A host that has rebooted since may be running its old member, or not running its new one.
   Stage first = journal.stage <= Stage::kSwapping ? Stage::kPrepared : Stage::kStarting;
   if (journal.stage == Stage::kDone) first = Stage::kDone;
   for (const restore::TitledStage& each : restore::kStages) {
@@ -144,7 +144,7 @@ Status RestoreCoordinator::Restore(const Indexes& members, const Decision& decis
       return Advance(i, request);
     };
     Status done = agents_.RunOnAll(each.title, members, advance, OutcomeOf(each.stage));
-    // After this stage, clients can have written.
+    // Compare only now, because clients may write once this stage is over.
     if (done.ok() && each.stage == Stage::kChecking && reached == Stage::kChecking) {
       done = Compare(members, journal);
     }
@@ -177,7 +177,7 @@ Status RestoreCoordinator::CheckUndo(const Indexes& members, const Journal& jour
 }
 
 Status RestoreCoordinator::RevertUndo(const Indexes& members, Journal journal) {
-  // An undo that was interrupted has not kept the stage of its restore.
+  // An interrupted undo has overwritten the restore's stage in the journal.
   const bool is_continued = journal.stage >= Stage::kUndoing;
   const Stage before = is_continued ? Stage::kDone : journal.stage;
   std::vector<Status> outcomes(agents_.survey().members.size(), {Code::kCancelled, ""});
@@ -187,9 +187,9 @@ Status RestoreCoordinator::RevertUndo(const Indexes& members, Journal journal) {
             .step = Step::kUndo, .journal = journal, .undo_stage = restore::UndoStage::kRevert};
         return outcomes[i] = agents_.Ask(i, request).status();
       });
-  // Then some members may never have had the restored data, and can run on the old data.
+  // In that case, some members may never have had the restored data, and would start on the old.
   if (is_continued) WARDEN_RETURN_IF_ERROR(reverted);
-  // A machine that fails must not keep a quorum from starting.
+  // A failed host must not keep the others from forming a quorum.
   Indexes ready = members;
   Status failure = reverted;
   for (const restore::TitledStage& each : restore::kStages) {
@@ -210,15 +210,15 @@ Status RestoreCoordinator::RevertUndo(const Indexes& members, Journal journal) {
 Status RestoreCoordinator::Undo(const Indexes& members, Journal journal,
                                 const std::function<void()>& on_put_back) {
   using restore::UndoStage;
-  // The operator can have read the plan for a long time.
+  // The hosts may have changed while the operator was reading the plan.
   WARDEN_RETURN_IF_ERROR(CheckUndo(members, journal));
   const Journal before = journal;
-  Status back = Record(members, Stage::kUndoing, journal);
+  Status undone = Record(members, Stage::kUndoing, journal);
   AgentRequest undo{.step = Step::kUndo, .journal = journal, .undo_stage = UndoStage::kStop};
-  if (back.ok()) back = agents_.AskAll("Stop the cluster", members, undo);
+  if (undone.ok()) undone = agents_.AskAll("Stop the cluster", members, undo);
   undo.undo_stage = UndoStage::kPutBack;
-  if (back.ok()) back = agents_.AskAll("Put the old data back", members, undo);
-  if (back.ok()) {
+  if (undone.ok()) undone = agents_.AskAll("Put the old data back", members, undo);
+  if (undone.ok()) {
     on_put_back();
     const auto start = [&](std::size_t i) {
       const HostFacts& host_facts = agents_.member(i).host_facts.value();
@@ -233,15 +233,15 @@ Status RestoreCoordinator::Undo(const Indexes& members, Journal journal,
                                             AgentPool::kRequested));
     return Record(members, Stage::kUndone, journal);
   }
-  back = back.AndRemedy({"correct this, and run ", {"recover", {"--undo"}}, " again"});
+  undone = undone.AndRemedy({"correct this, and run ", {"recover", {"--undo"}}, " again"});
   // Before the start of the new members, there is no restored cluster to return to.
-  if (before.stage < Stage::kStarting || env_.stop.stop_requested()) return back;
+  if (before.stage < Stage::kStarting || env_.stop.stop_requested()) return undone;
   const Status reverted = RevertUndo(members, before);
   if (!reverted.ok()) {
-    return back.WithCause(back.cause() +
-                          "; reverting to the restored data also failed: " + reverted.message());
+    return undone.WithCause(undone.cause() +
+                            "; reverting to the restored data also failed: " + reverted.message());
   }
-  return back.WithContext(
+  return undone.WithContext(
       "the undo was reverted, and the restored cluster is running with all its writes");
 }
 

@@ -18,15 +18,15 @@
 namespace warden::recover {
 namespace {
 
-// Older histories do not help to tell what has happened to the members.
+// Older timelines do not help to explain the members' current data.
 constexpr std::size_t kHistoriesMax = 3;
-// If other places may have backups, a destination that gives no answer for so long is left out.
-constexpr Seconds kAnswerTime{15};
-// A cluster that has worked for so long since it went back has probably done so on purpose.
+// If another store may have backups, a destination that does not respond in time is skipped.
+constexpr Seconds kDestinationResponseTimeout{15};
+// A rollback that the cluster has run on for this long was probably deliberate.
 constexpr Seconds kAccidentAgeMax{24 * 3600};
-constexpr const char* kUsualBackupRoot = "/var/lib/etcd-warden";
+constexpr const char* kDefaultBackupRoot = "/var/lib/etcd-warden";
 // A copy that is only compared must leave room for the snapshots of the recovery itself.
-constexpr std::uint64_t kSnapshotsOfRoom = 4;
+constexpr std::uint64_t kFreeSpaceFactor = 4;
 
 BackupState StateOfBackup(const backup::Manifest& backup) {
   BackupState state{.destination = {},
@@ -119,22 +119,26 @@ std::vector<BackupState> DirectBackupStore::ListHistories(
   }
   std::vector<BackupState> found;
   std::set<archive::Era> seen;
-  std::map<archive::Era, std::int64_t> reached;  // by the last state that was found of each era
+  std::map<archive::Era, std::int64_t> reached;  // the revision of each era's last state
   for (const backup::Manifest* base : bases) {
     if (base == nullptr || !base->verified() || found.size() == kHistoriesMax) continue;
     const archive::Era era = reader.EraOf(*base);
-    // Without an archive, only the revisions show that the cluster has gone back.
+    // Without an archive, only the revisions show that the cluster was rolled back.
     const bool is_ahead = base->revision > reached[era];
     if (seen.contains(era) && !is_ahead) continue;
-    const backup::Manifest whole = archive.Complete(*base);
-    const bool ends_early = base == latest && archive::AreLaterChangesAbandoned(reader, whole, now);
-    // The cluster has gone back while the archive did not follow it, and this backup came later.
-    const bool is_apart = seen.contains(era) || (ends_early && !reader.eras().IsAbandoned(era));
-    if (!is_apart) seen.insert(era);
-    BackupState state = StateOfBackup(whole);
+    const backup::Manifest manifest = archive.Complete(*base);
+    const bool ends_early =
+        base == latest && archive::AreLaterChangesAbandoned(reader, manifest, now);
+    // The cluster was rolled back without the archive noticing, so this backup and the archive are
+    // on different timelines.
+    const bool is_off_archive =
+        seen.contains(era) || (ends_early && !reader.eras().IsAbandoned(era));
+    if (!is_off_archive) seen.insert(era);
+    BackupState state = StateOfBackup(manifest);
     state.destination = destination;
     state.destination_arguments = options_.destination_arguments;
-    const archive::EraEnd end = is_apart ? archive::EraEnd() : archive::FindEraEnd(reader, era);
+    const archive::EraEnd end =
+        is_off_archive ? archive::EraEnd() : archive::FindEraEnd(reader, era);
     state.has_archive = end.revision > state.revision();
     state.is_latest = base == latest && !(ends_early && state.has_archive);
     if (end.revision >= state.revision()) state.time = end.time;
@@ -142,12 +146,12 @@ std::vector<BackupState> DirectBackupStore::ListHistories(
       state.history.revision = end.revision;
       state.history.samples = {};
     }
-    state.successors = archive.SuccessorsOf(whole.cluster_id, state.time);
+    state.successors = archive.SuccessorsOf(manifest.cluster_id, state.time);
     state.is_highest = std::ranges::all_of(
         found, [&](const BackupState& later) { return later.revision() < state.revision(); });
-    sources_.push_back({destination, is_apart ? nullptr : &reader, era,
-                        options_.cluster.backup->directory / Files::Path(whole.file).filename(),
-                        &archive, whole});
+    sources_.push_back({destination, is_off_archive ? nullptr : &reader, era,
+                        options_.cluster.backup->directory / Files::Path(manifest.file).filename(),
+                        &archive, manifest});
     reached[era] = state.revision();
     found.push_back(std::move(state));
   }
@@ -156,7 +160,7 @@ std::vector<BackupState> DirectBackupStore::ListHistories(
 
 Status DirectBackupStore::ListStore(const std::string& destination, bool has_other_place,
                                     ClusterSurvey& survey) {
-  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, Enter());
+  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsDirectoryOwner());
   recovery_point::ArchiveAccess access{
       .cluster = options_.cluster, .destination = destination, .fetch = options_.source.fetch};
   OpenStore& store = stores_.emplace_back();
@@ -166,7 +170,7 @@ Status DirectBackupStore::ListStore(const std::string& destination, bool has_oth
     access.scratch = store.scratch->path();
     access.reads_catalogue = false;
     access.search = offsite::CopySearch();
-    if (has_other_place) access.answer_time = kAnswerTime;
+    if (has_other_place) access.answer_time = kDestinationResponseTimeout;
   }
   WARDEN_ASSIGN_OR_RETURN(store.archive, recovery_point::ArchivedStates::Open(access, env_));
   // The other backups stay usable, but the plan must say that it may miss the newest.
@@ -196,16 +200,16 @@ void DirectBackupStore::List(ClusterSurvey& survey) {
     survey.empty_stores.push_back({place, listed.WithCause(ToSingleLine(listed.cause()))});
   }
   if (!options_.destination_arguments.empty()) return AddNewerStatesOfHost(survey);
-  const Files::Path& catalogue = options_.cluster.backup->directory;
-  const auto acting = Enter();
+  const Files::Path& backup_dir = options_.cluster.backup->directory;
+  const auto acting = ActAsDirectoryOwner();
   if (!acting.ok()) return;  // ListStore has reported it
   // Without the record, the operator must choose between the clusters.
-  const Result<backup::Lineage> lineage = backup::Lineage::Load(env_.files, catalogue);
+  const Result<backup::Lineage> lineage = backup::Lineage::Load(env_.files, backup_dir);
   if (lineage.ok()) survey.lineage = *lineage;
   if (!lineage.ok()) survey.empty_stores.push_back({"", lineage.error()});
   // DropObsoleteStates needs the recorded loss before the members are known.
   const auto record =
-      backup::LoadLossRecord(env_.files, catalogue).IgnoreError("AddLoss reports it");
+      backup::LoadLossRecord(env_.files, backup_dir).IgnoreError("AddLoss reports it");
   if (record) survey.loss = record->loss;
 }
 
@@ -215,7 +219,7 @@ void DirectBackupStore::AddNewerStatesOfHost(ClusterSurvey& survey) {
   auto options = std::make_unique<Options>();
   options->cluster.name = options_.cluster.name;
   config::BackupConfig& backup = options->cluster.backup.emplace();
-  backup.directory = Files::Path(kUsualBackupRoot) / options_.cluster.name;
+  backup.directory = Files::Path(kDefaultBackupRoot) / options_.cluster.name;
   backup.manifest_key_file = options_.cluster.backup.value().manifest_key_file;
   backup.archive.emplace();
   if (Exists(env_.files, backup.directory).IgnoreError("this user cannot use it") != true) return;
@@ -284,23 +288,24 @@ Result<restore::Plan> DirectBackupStore::CreatePlan(restore::PlanOptions wanted,
   }
   Result<restore::Plan> plan = restore::CreatePlan(std::move(wanted), env_);
   if (plan.ok() || wants_newest || env_.stop.stop_requested()) return plan;
-  Result<restore::Plan> here = restore::CreatePlan(std::move(local), env_);
-  if (here.ok()) return here;
-  return plan.error().WithCause(plan.error().cause() + "; on this host: " + here.error().cause());
+  Result<restore::Plan> local_plan = restore::CreatePlan(std::move(local), env_);
+  if (local_plan.ok()) return local_plan;
+  return plan.error().WithCause(plan.error().cause() +
+                                "; on this host: " + local_plan.error().cause());
 }
 
-Result<ActAsOwner> DirectBackupStore::Enter() const {
+Result<ActAsOwner> DirectBackupStore::ActAsDirectoryOwner() const {
   return recovery_point::EnterCatalogue(env_.files, options_.cluster.backup.value().directory);
 }
 
-void DirectBackupStore::AddLoss(ClusterSurvey& survey, WallTime asked) const {
+void DirectBackupStore::AddLoss(ClusterSurvey& survey, WallTime surveyed_at) const {
   if (!options_.cluster.backup || !options_.destination_arguments.empty()) return;
-  const auto acting = Enter();
+  const auto acting = ActAsDirectoryOwner();
   if (!acting.ok()) return;  // ListStore has reported it
   std::optional<diagnosis::DataMark> now;
   for (const DataCopy& copy : ListCopies(survey)) {
     if (!copy.works || (now && now->revision >= copy.history.reach())) continue;
-    now = {copy.history.cluster_id.value_or(0), copy.history.reach(), 0, asked};
+    now = {copy.history.cluster_id.value_or(0), copy.history.reach(), 0, surveyed_at};
   }
   const auto loss = backup::FindOpenLoss(env_.files, options_.cluster.backup->directory, now);
   if (loss.ok()) survey.loss = *loss;
@@ -315,7 +320,7 @@ DirectBackupStore::Source& DirectBackupStore::SourceOf(const BackupState& state)
 
 Status DirectBackupStore::ForEachRecord(
     const Source& source, const std::function<void(const mvcc::Record&)>& visit) const {
-  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, Enter());
+  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsDirectoryOwner());
   WARDEN_ASSIGN_OR_RETURN(const Database base, OpenAsOwner(env_.files, source.file));
   std::int64_t last = 0;
   const auto visit_entry = [&](const mvcc::Entry& each) {
@@ -357,10 +362,10 @@ bool DirectBackupStore::Download(const BackupState& state) {
   if (std::exchange(source.is_download_tried, true)) return false;
 
   const auto download = [&]() -> Status {
-    WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, Enter());
+    WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsDirectoryOwner());
     WARDEN_ASSIGN_OR_RETURN(const std::uint64_t free_bytes,
                             env_.files.FreeBytes(ScratchDirectory()));
-    if (free_bytes / kSnapshotsOfRoom < source.backup.size_bytes) {
+    if (free_bytes / kFreeSpaceFactor < source.backup.size_bytes) {
       return {Code::kResourceExhausted, ScratchDirectory().string() + " has too little free space",
               "set TMPDIR to a directory with more space"};
     }
@@ -399,7 +404,7 @@ std::optional<std::int64_t> DirectBackupStore::FindDifference(
 void DirectBackupStore::Sample(const mvcc::SamplePoints& points, BackupState& state) {
   if (DirectBackupStore* other = DelegateFor(state)) return other->Sample(points, state);
   const Source& source = SourceOf(state);
-  const auto acting = Enter();
+  const auto acting = ActAsDirectoryOwner();
   if (!acting.ok()) return;
   std::vector<std::int64_t> revisions = points.revisions;
   std::erase_if(revisions, [&](std::int64_t each) { return each > state.revision(); });

@@ -21,8 +21,8 @@ class DirectBackupStore final : public BackupStore {
   DirectBackupStore(const Options& options, const Env& env) : options_(options), env_(env) {}
 
   void List(ClusterSurvey& survey) override;
-  // Adds the data loss that `status` would report. `asked` is when the survey of the members began.
-  void AddLoss(ClusterSurvey& survey, WallTime asked) const;
+  // Adds the data loss that `status` would report. `surveyed_at` is when the survey began.
+  void AddLoss(ClusterSurvey& survey, WallTime surveyed_at) const;
   void Sample(const mvcc::SamplePoints& points, BackupState& state) override;
   bool Download(const BackupState& state) override;
   std::optional<std::int64_t> FindDifference(
@@ -54,7 +54,7 @@ class DirectBackupStore final : public BackupStore {
   // The store that has listed the state, if it is not this one.
   DirectBackupStore* DelegateFor(const BackupState& state) const;
   void AddNewerStatesOfHost(ClusterSurvey& survey);
-  Result<ActAsOwner> Enter() const;
+  Result<ActAsOwner> ActAsDirectoryOwner() const;
   // Visits the records of the backup, and then the later ones in the archive.
   Status ForEachRecord(const Source& source,
                        const std::function<void(const mvcc::Record&)>& visit) const;

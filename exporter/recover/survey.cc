@@ -21,10 +21,10 @@
 namespace warden::recover {
 namespace {
 
-// An election after a start takes some seconds.
-constexpr Seconds kElectionTime{8};
+// How long to wait for an election, in case the members have only just started.
+constexpr Seconds kElectionWait{8};
 
-// Empty if no URL has a host that is safe to give to ssh.
+// Returns the first host in the member's URLs that is safe to pass to ssh, or an empty string.
 std::string HostOf(const Member& member) {
   for (const auto* urls : {&member.peer_urls, &member.client_urls}) {
     for (const std::string& url : *urls) {
@@ -84,7 +84,7 @@ class Surveyor {
       const std::string& found = all_[i].host_facts.value().distribution;
       if (!found.empty()) survey_.distribution = found;
     }
-    return only_.empty() ? AskAll() : Status();
+    return only_.empty() ? QueryAll() : Status();
   }
 
  private:
@@ -115,13 +115,13 @@ class Surveyor {
     }
   }
 
-  // The cluster can have had other members at the time of the snapshot, and can have more today.
+  // The cluster may have had other members when the snapshot was taken, and may have more now.
   void AddUnplanned(const restore::Plan& plan) {
     const std::size_t planned = all_.size();
     if (!restore::StandsApart(plan)) Add(plan.snapshot.members);
     for (const std::size_t i : agents_.Reached()) {
-      const Members today = all_[i].host_facts.value().data.members;
-      if (FindIn(today, all_[i].member) != nullptr) Add(today);
+      const Members current = all_[i].host_facts.value().data.members;
+      if (FindIn(current, all_[i].member) != nullptr) Add(current);
     }
     for (std::size_t i = planned; i < all_.size(); ++i) all_[i].is_gone = true;
   }
@@ -137,17 +137,17 @@ class Surveyor {
     };
     // A table of unknown members would suggest an outage, although they may all be healthy.
     if (!all_.empty() && std::ranges::all_of(all_, lacks_volume)) {
-      const Remedy look("", {"status"}, " shows which members are down, and why");
+      const Remedy see_status("", {"status"}, " shows which members are down, and why");
       return all_.front()
           .failure.WithCause("cannot recover this cluster, because its data is not in volumes")
-          .AndRemedy(look);
+          .AndRemedy(see_status);
     }
     for (const BackupState& state : survey_.states) Add(state.members);
     return {};
   }
 
-  // With --host alone, the etcd of the operator's machine may have nothing to do with the cluster.
-  bool IsMeant(const Members& list) const {
+  // With only --host, the etcd on the operator's host may be unrelated to the cluster.
+  bool IsTargetCluster(const Members& list) const {
     return options_.is_cluster_named || options_.hosts.empty() ||
            std::ranges::any_of(
                list, [&](const Member& each) { return options_.hosts.contains(each.name); });
@@ -155,20 +155,20 @@ class Surveyor {
 
   void AddFirstMembers() {
     const LiveView view = QueryCluster(etcd::OptionsOf(options_.cluster), env_.clock, env_.stop);
-    asks_directly_ = IsMeant(view.Listed()) || options_.is_cluster_named;
-    if (asks_directly_) survey_.own_view = view;
+    queries_directly_ = IsTargetCluster(view.Listed()) || options_.is_cluster_named;
+    if (queries_directly_) survey_.own_view = view;
     Add(survey_.own_view.Listed());
     for (const BackupState& state : survey_.states) Add(state.members);
     if (!options_.is_cluster_named && installed_.size() == 1) {
       const machine::InstalledEtcd& own = installed_.front();
       Members list = ParseMembers(own.initial_cluster);
       list.push_back({.name = own.name, .peer_urls = own.peer_urls});
-      if (!own.is_hint && IsMeant(list)) Add({list.back()});
+      if (!own.is_hint && IsTargetCluster(list)) Add({list.back()});
     }
     for (const auto& [name, host] : options_.hosts) Add({{.name = name}});
   }
 
-  // The machines of a distribution may have no ssh, so the operator cannot name them with --host.
+  // A distribution's hosts may have no SSH, so the operator cannot specify them with --host.
   Status AddMembersOfFile() {
     const recovery_point::Request& named = options_.source;
     if (named.source.empty() || recovery_point::NamesBackup(named.source)) return {};
@@ -239,7 +239,7 @@ class Surveyor {
     opened_ = all_.size();
   }
 
-  // The journals know restores that the backup directory of this machine may not know.
+  // The hosts' journals record restores that the local backup directory may not know about.
   void ReadJournals() {
     std::vector<backup::RestoredCluster> restores = survey_.lineage.restores();
     std::vector<std::uint64_t> undone = ListManuallyUndone(survey_);
@@ -261,7 +261,7 @@ class Surveyor {
     DropObsoleteStates(survey_, undone);
   }
 
-  // The machine of a member that an old backup names can run another cluster today.
+  // A host that an old backup lists as a member may now run another cluster.
   void ForgetForeignHosts() {
     std::set<std::uint64_t> own_ids;
     for (const BackupState& state : survey_.states) {
@@ -291,7 +291,7 @@ class Surveyor {
           FindIn(listed, each.member) != nullptr) {
         continue;
       }
-      // A cluster that lists one of our members is no stranger, but the other side of a split.
+      // A cluster that lists one of our members is not foreign, but the other side of a split.
       const auto is_ours = [&](const Member& other) { return FindIn(listed, other) != nullptr; };
       if (std::ranges::any_of(each.host_facts.value().data.members, is_ours)) continue;
       each.failure = Refusal("its host has data from another cluster, " +
@@ -351,7 +351,7 @@ class Surveyor {
     if (!own.ok()) return false;
     if (member.peer_urls.empty()) return ServesAt(*own, member.client_urls);
     if (SharePeerUrl(member, MemberOf(*own))) return true;
-    // The peer URL in the settings can be stale. Many machines advertise the same loopback URL.
+    // The configured peer URL can be stale. Many hosts advertise the same loopback URL.
     return std::ranges::any_of(member.client_urls, [&](const std::string& url) {
       const bool is_unique =
           !machine::IsLoopbackUrl(url) && url.find("//0.0.0.0") == std::string::npos;
@@ -403,15 +403,15 @@ class Surveyor {
     return std::ranges::any_of(all_, [&](const MemberFacts& each) { return survey_.Works(each); });
   }
 
-  // The answers come after all looks at the files, so a member that works is never behind them.
-  Status AskAll() {
+  // Runs after all files were read, so that a working member never appears to lag them.
+  Status QueryAll() {
     const Indexes reached = agents_.Reached();
     const auto running = std::ranges::count_if(all_, [](const MemberFacts& each) {
       return each.host_facts && each.host_facts->is_running &&
              each.host_facts->data.state == DataState::kIntact;
     });
     const bool may_elect = 2 * running > std::ssize(reached);
-    const SteadyTime end = env_.clock.Steady() + kElectionTime;
+    const SteadyTime end = env_.clock.Steady() + kElectionWait;
     survey_.own_view = {};
     while (!env_.stop.stop_requested()) {
       WARDEN_RETURN_IF_ERROR(
@@ -419,7 +419,7 @@ class Surveyor {
       if (AnyWorks() || !may_elect || env_.clock.Steady() >= end) break;
       Pause(Milliseconds(500), env_.stop);
     }
-    if (asks_directly_ && reached.size() < all_.size()) {
+    if (queries_directly_ && reached.size() < all_.size()) {
       survey_.own_view = QueryCluster(etcd::OptionsOf(options_.cluster), env_.clock, env_.stop);
     }
     survey_.now = env_.clock.Now();
@@ -432,8 +432,8 @@ class Surveyor {
   Status CompareRunning(const Indexes& reached) {
     for (const std::size_t i : reached) {
       const std::vector<LiveMember>& seen = all_[i].view.members;
-      const auto answering = std::ranges::count_if(seen, &LiveMember::answers);
-      if (answering < 2 || 2 * answering <= std::ssize(seen)) continue;
+      const auto responding = std::ranges::count_if(seen, &LiveMember::responds);
+      if (responding < 2 || 2 * responding <= std::ssize(seen)) continue;
       WARDEN_ASSIGN_OR_RETURN(survey_.hashes,
                               agents_.AskFor<HashComparison>(
                                   i, {.step = Step::kCompare, .members = all_[i].view.Listed()}));
@@ -469,7 +469,7 @@ class Surveyor {
   std::vector<MemberFacts>& all_;
   std::vector<machine::InstalledEtcd> installed_;
   std::size_t opened_ = 0;
-  bool asks_directly_ = false;
+  bool queries_directly_ = false;
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The comparison of two copies, and the reading of etcd's last words.
+// Tests the comparison of two copies of the data, and the parsing of etcd's fatal log lines.
 #include "exporter/mvcc/compare.h"
 
 #include <gtest/gtest.h>
@@ -28,7 +28,7 @@ mvcc::HistorySummary BackupOf(const Writes& writes, bool is_compacted = false) {
   return SummaryOf(writes, kCluster, is_compacted);
 }
 
-TEST(Compare, JudgesByContentAndNotByNumbers) {
+TEST(Compare, ComparesRecordsRatherThanRevisions) {
   const Writes all = Continue({}, 1, 10);
   EXPECT_EQ(Compare(BackupOf(all), SummaryOf(all, 0xB, false)), Relation::kSame);
   EXPECT_EQ(Compare(BackupOf(all), BackupOf(First(all, 4))), Relation::kAhead);
@@ -38,7 +38,7 @@ TEST(Compare, JudgesByContentAndNotByNumbers) {
   EXPECT_EQ(mvcc::CountMissing(BackupOf(all), other), 6);
 }
 
-TEST(Compare, KnowsNothingWithoutACommonRecordOrEntry) {
+TEST(Compare, IsUnknownWithoutACommonRecordOrEntry) {
   const ModelMember newer{.log = Continue({}, 1, 10)};
   const ModelMember older{.log = First(newer.log, 4)};
   mvcc::HistorySummary whole = BackupOf(newer.log, true);
@@ -49,7 +49,7 @@ TEST(Compare, KnowsNothingWithoutACommonRecordOrEntry) {
   EXPECT_EQ(Compare(whole, part), Relation::kAhead);
 }
 
-TEST(Compare, KnowsTheRevisionsThatARestoreHasSkipped) {
+TEST(Compare, AccountsForARevisionBump) {
   const Writes all = Continue({}, 1, 10);
   mvcc::HistorySummary raised = SummaryOf(First(all, 4), 0xB, false);
   raised.revision = 1003;

@@ -20,19 +20,20 @@ namespace {
 class DecideTest : public ::testing::Test {
  protected:
   ModelMember& At(std::size_t i) { return world_.members[i]; }
-  void Harm(const Indexes& members, Damage damage) {
+  void SetDamage(const Indexes& members, Damage damage) {
     for (const std::size_t i : members) At(i).damage = damage;
   }
-  void Work(const Indexes& members) {
+  void SetWorking(const Indexes& members) {
     for (const std::size_t i : members) At(i).works = true;
   }
-  void SetBack(const Indexes& members, std::size_t writes) {
+  void RollBack(const Indexes& members, std::size_t writes) {
     for (const std::size_t i : members) At(i).log = First(all_, writes);
   }
   void Archive(std::size_t writes) { world_.states.push_back({First(all_, writes), true}); }
-  // Returns the facts, for what a world cannot describe. Choose uses them until the next call.
-  ClusterSurvey& Look() { return survey_.emplace(Observe(world_)); }
-  static HostFacts& MachineOf(ClusterSurvey& survey, std::size_t i) {
+  // Returns the survey, so that a test can set facts that a World cannot describe. Choose() uses it
+  // until the next call.
+  ClusterSurvey& Survey() { return survey_.emplace(Observe(world_)); }
+  static HostFacts& HostOfMember(ClusterSurvey& survey, std::size_t i) {
     return survey.members[i].host_facts.value();
   }
 
@@ -66,33 +67,33 @@ TEST_F(DecideTest, AQuorumIsStartedAndTheLostMemberReplaced) {
   Archive(100);
   EXPECT_EQ(Choose(), "start");
   EXPECT_TRUE(outcome_.losses.empty());
-  Harm({1}, Damage::kErased);
+  SetDamage({1}, Damage::kErased);
   EXPECT_EQ(Choose(), "replace");
   EXPECT_EQ(decision().to_start, (Indexes{0, 2}));
   EXPECT_EQ(decision().to_replace, Indexes{1});
 }
 
-TEST_F(DecideTest, ARestoreIsUndoneByHandOnlyIfNoMachineAndNoBackupContradicts) {
+TEST_F(DecideTest, ARestoreCountsAsManuallyUndoneOnlyIfAllHostsAndBackupsAgree) {
   Archive(100);
-  ClusterSurvey& survey = Look();
+  ClusterSurvey& survey = Survey();
   const WallTime undone = survey.states[0].time;
-  MachineOf(survey, 0).past_restores = {{.cluster_id = 77, .undone = undone}};
+  HostOfMember(survey, 0).past_restores = {{.cluster_id = 77, .undone = undone}};
   survey.states[0].history.cluster_id = 77;
   EXPECT_EQ(ListManuallyUndone(survey), std::vector<std::uint64_t>{77});
   survey.states[0].time += Seconds(60);
   EXPECT_TRUE(ListManuallyUndone(survey).empty());
   survey.states[0].time = undone;
-  MachineOf(survey, 1).past_restores = {{.cluster_id = 77}};
+  HostOfMember(survey, 1).past_restores = {{.cluster_id = 77}};
   EXPECT_TRUE(ListManuallyUndone(survey).empty());
 }
 
 TEST_F(DecideTest, TheDestinationAloneTellsWhichTimelineARestoreReplaced) {
-  Harm({0, 1, 2}, Damage::kErased);
+  SetDamage({0, 1, 2}, Damage::kErased);
   world_.states = {{Continue(First(all_, 50), 200, 60), true, 77}, {all_, true}};
-  DropObsoleteStates(Look(), {});
+  DropObsoleteStates(Survey(), {});
   EXPECT_EQ(Choose(), "none");
 
-  ClusterSurvey& survey = Look();
+  ClusterSurvey& survey = Survey();
   survey.states[1].successors = {77};
   DropObsoleteStates(survey, {});
   EXPECT_EQ(Choose(), "restore");
@@ -102,7 +103,7 @@ TEST_F(DecideTest, TheDestinationAloneTellsWhichTimelineARestoreReplaced) {
 TEST_F(DecideTest, ALostRestoredClusterIsNotMistakenForAnUndoneOne) {
   world_.states = {{Continue({}, 200, 3), true}, {all_, true, 77}};
   for (const bool is_lost : {false, true}) {
-    ClusterSurvey& survey = Look();
+    ClusterSurvey& survey = Survey();
     const backup::RestoredCluster restored{.cluster_id = 77, .from = kCluster, .plan_id = {}};
     survey.lineage = backup::Lineage(std::vector{restored});
     if (is_lost) survey.loss = diagnosis::FindLoss({.cluster_id = 77}, {.cluster_id = kCluster});
@@ -112,16 +113,16 @@ TEST_F(DecideTest, ALostRestoredClusterIsNotMistakenForAnUndoneOne) {
 }
 
 TEST_F(DecideTest, AnUndoThatHasMovedNoDataDoesNotBlockAStoppedCluster) {
-  ClusterSurvey& survey = Look();
+  ClusterSurvey& survey = Survey();
   const Journal journal{.stage = Stage::kUndoing,
-                        .cluster_id = MachineOf(survey, 0).data.history.cluster_id.value()};
+                        .cluster_id = HostOfMember(survey, 0).data.history.cluster_id.value()};
   EXPECT_TRUE(IsUndoAbandoned(survey, journal));
-  MachineOf(survey, 1).data.history.cluster_id = 77;
+  HostOfMember(survey, 1).data.history.cluster_id = 77;
   EXPECT_FALSE(IsUndoAbandoned(survey, journal));
 }
 
 TEST_F(DecideTest, OneMemberMayLagAndItsLogCounts) {
-  SetBack({0}, 10);
+  RollBack({0}, 10);
   At(1).unapplied = 10;
   EXPECT_EQ(Choose(), "start");
   EXPECT_EQ(decision().to_start.size(), 3U);
@@ -129,12 +130,12 @@ TEST_F(DecideTest, OneMemberMayLagAndItsLogCounts) {
   ExpectScreen("start");
 }
 
-TEST_F(DecideTest, AClusterThatWasSetBackIsNeitherCalledHealthyNorRestoredUnasked) {
+TEST_F(DecideTest, ARolledBackClusterIsNeitherHealthyNorRestoredAutomatically) {
   Archive(100);
-  SetBack({0, 1, 2}, 60);
+  RollBack({0, 1, 2}, 60);
   EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("`--from latest`"));
-  Work({0, 1, 2});
+  SetWorking({0, 1, 2});
   EXPECT_EQ(Choose(), "none");
   ExpectScreen("rolled-back");
   EXPECT_EQ(Choose({.from_member = "a"}), "none");
@@ -144,8 +145,8 @@ TEST_F(DecideTest, AClusterThatWasSetBackIsNeitherCalledHealthyNorRestoredUnaske
 }
 
 TEST_F(DecideTest, AStoppedMemberAheadOfAWorkingQuorumIsNotStarted) {
-  SetBack({0, 1}, 5);
-  Work({0, 1});
+  RollBack({0, 1}, 5);
+  SetWorking({0, 1});
   EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("`--from-member c`"));
   // The quorum passes the revision of the member with other writes.
@@ -156,20 +157,20 @@ TEST_F(DecideTest, AStoppedMemberAheadOfAWorkingQuorumIsNotStarted) {
 }
 
 TEST_F(DecideTest, AnEarlierHistoryDoesNotWinByItsHigherRevision) {
-  Harm({0, 1, 2}, Damage::kErased);
+  SetDamage({0, 1, 2}, Damage::kErased);
   world_.states.push_back({Continue(First(all_, 5), 1000, 20, 3), true});
   Archive(100);
-  for (BackupState& each : Look().states) each.history.samples = {};
+  for (BackupState& each : Survey().states) each.history.samples = {};
   EXPECT_EQ(Choose(), "none");
   ExpectScreen("diverging-timelines");
 }
 
 TEST_F(DecideTest, APlanWarnsOfAGoneQuorumAndClaimsNothingAboutUnseenData) {
-  Work({0, 1, 2});
+  SetWorking({0, 1, 2});
   EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(testing::HasParts(outcome_.proposal.action, {"--config.file", "--destination"}));
   for (ModelMember& each : world_.members) each.works = false;
-  Harm({1, 2}, Damage::kOffline);
+  SetDamage({1, 2}, Damage::kOffline);
   At(1).is_gone = At(2).is_gone = true;
   EXPECT_EQ(Choose(), "rebuild");
   EXPECT_EQ(outcome_.proposal.risks.size(), 1U);
@@ -177,7 +178,7 @@ TEST_F(DecideTest, APlanWarnsOfAGoneQuorumAndClaimsNothingAboutUnseenData) {
 }
 
 TEST_F(DecideTest, ACauseOutsideOfTheDataChangesNothing) {
-  ClusterSurvey& facts = Look();
+  ClusterSurvey& facts = Survey();
   facts.members[0].view.obstacles =
       facts.members[1].view.obstacles = {Refusal("the certificate has expired")};
   EXPECT_EQ(Choose(), "none");
@@ -186,48 +187,48 @@ TEST_F(DecideTest, ACauseOutsideOfTheDataChangesNothing) {
 
 TEST_F(DecideTest, MembersThatRunWithoutAQuorumAreNotRestored) {
   Archive(100);
-  for (MemberFacts& each : Look().members) each.host_facts.value().is_running = true;
+  for (MemberFacts& each : Survey().members) each.host_facts.value().is_running = true;
   EXPECT_EQ(Choose(), "none");
   ExpectScreen("running-without-quorum");
 }
 
 TEST_F(DecideTest, TheNewestOfMemberArchiveAndDatabaseIsUsed) {
-  Harm({0, 1}, Damage::kErased);
-  SetBack({2}, 90);
+  SetDamage({0, 1}, Damage::kErased);
+  RollBack({2}, 90);
   At(2).unapplied = 5;
   Archive(90);
   EXPECT_EQ(Choose(), "rebuild");
   world_.states = {{First(all_, 91), true}};
   EXPECT_EQ(Choose(), "restore");
-  Harm({1}, Damage::kLogLost);
+  SetDamage({1}, Damage::kLogLost);
   EXPECT_EQ(Choose(), "rebuild");
   EXPECT_EQ(decision().source, 1U);
   EXPECT_FALSE(decision().uses_log);
 }
 
-TEST_F(DecideTest, TheArchiveRefutesTheUnconfirmedLogOfALeaderThatWasCutOff) {
-  Harm({1, 2}, Damage::kErased);
+TEST_F(DecideTest, TheArchiveOverridesTheUncommittedLogOfAPartitionedLeader) {
+  SetDamage({1, 2}, Damage::kErased);
   At(0) = {.log = Continue(First(all_, 5), 1000, 60, 2, false), .unapplied = 60, .unconfirmed = 60};
   world_.states = {{Continue(First(all_, 5), 2000, 20, 3), true}};
   EXPECT_EQ(Choose(), "restore");
 }
 
-TEST_F(DecideTest, AWayThatFailsGivesWayToTheNextAndItsCostNeedsAChoice) {
-  Harm({0, 1}, Damage::kErased);
-  Look().members[2].salvage.log_failure = Refusal("removed all voters");
+TEST_F(DecideTest, AFailedStrategyFallsBackToTheNextAndItsLossNeedsAChoice) {
+  SetDamage({0, 1}, Damage::kErased);
+  Survey().members[2].salvage.log_failure = Refusal("removed all voters");
   EXPECT_EQ(Choose(), "rebuild");
   EXPECT_FALSE(decision().uses_log);
   At(2).unapplied = 7;
-  Look().members[2].salvage.log_failure = Refusal("removed all voters");
+  Survey().members[2].salvage.log_failure = Refusal("removed all voters");
   EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Discards("c", 7));
   EXPECT_TRUE(Refuses("`--from-member c`"));
   EXPECT_EQ(Choose({.from_member = "c"}), "rebuild");
 }
 
-TEST_F(DecideTest, AnUnreachableMachineMustBeDeclaredGoneAndMustNotListen) {
-  Harm({0}, Damage::kOffline);
-  Harm({1}, Damage::kErased);
+TEST_F(DecideTest, AnUnreachableHostMustBeDeclaredGoneAndMustNotListen) {
+  SetDamage({0}, Damage::kOffline);
+  SetDamage({1}, Damage::kErased);
   EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("--gone a"));
   EXPECT_EQ(Choose({.has_restore_source = true}), "none");
@@ -237,18 +238,18 @@ TEST_F(DecideTest, AnUnreachableMachineMustBeDeclaredGoneAndMustNotListen) {
   ASSERT_EQ(outcome_.losses.size(), 1U);
   EXPECT_EQ(outcome_.losses[0].unreached, 0U);
   EXPECT_FALSE(outcome_.losses[0].is_certain);
-  Look().members[2].view.listening = {"http://a"};
+  Survey().members[2].view.listening = {"http://a"};
   EXPECT_EQ(Choose(), "none");
   ExpectScreen("gone-but-listening");
 }
 
 TEST_F(DecideTest, UnknownDataAndAMissingDiskAreNeverTakenForLost) {
-  Harm({0, 1}, Damage::kErased);
-  Harm({2}, Damage::kUnreadable);
+  SetDamage({0, 1}, Damage::kErased);
+  SetDamage({2}, Damage::kUnreadable);
   Archive(50);
   EXPECT_EQ(Choose(), "none");
   ExpectScreen("unreadable-data");
-  MachineOf(Look(), 2).missing_mount = "/data";
+  HostOfMember(Survey(), 2).missing_mount = "/data";
   EXPECT_EQ(Choose({.has_restore_source = true}), "none");
   EXPECT_TRUE(Refuses("`mount /data`"));
 }
@@ -261,8 +262,8 @@ TEST_F(DecideTest, ACopyOfAnotherMembersDirectoryIsReplacedAndNeverStarted) {
 }
 
 TEST_F(DecideTest, AStartThatHasFailedIsNotProposedAgain) {
-  Work({0, 1});
-  HostFacts& host_facts = MachineOf(Look(), 2);
+  SetWorking({0, 1});
+  HostFacts& host_facts = HostOfMember(Survey(), 2);
   host_facts.end = {machine::EndCause::kOther, "cannot listen"};
   EXPECT_EQ(Choose(), "start") << "an earlier end says nothing about the next start";
   host_facts.has_failed_start = true;
@@ -276,15 +277,15 @@ TEST_F(DecideTest, AStartThatHasFailedIsNotProposedAgain) {
 
 TEST_F(DecideTest, ARetiredMemberIsNeitherAVoterNorTheSource) {
   world_.members.push_back({.log = First(all_, 20), .is_retired = true});
-  Harm({0, 1}, Damage::kErased);
+  SetDamage({0, 1}, Damage::kErased);
   EXPECT_EQ(Choose(), "rebuild");
   EXPECT_EQ(decision().source, 2U);
   EXPECT_EQ(decision().to_restore, (Indexes{0, 1, 2}));
 }
 
 TEST_F(DecideTest, AnEmptyClusterGetsItsHistoryBackButItsOwnWritesNeedAChoice) {
-  SetBack({0, 1, 2}, 0);
-  Work({0, 1, 2});
+  RollBack({0, 1, 2}, 0);
+  SetWorking({0, 1, 2});
   Archive(0);
   Archive(100);
   EXPECT_EQ(Choose(), "restore");
@@ -295,11 +296,11 @@ TEST_F(DecideTest, AnEmptyClusterGetsItsHistoryBackButItsOwnWritesNeedAChoice) {
 }
 
 TEST_F(DecideTest, AnOldMemberThatReturnsDoesNotOutrankTheRestoredCluster) {
-  SetBack({1, 2}, 50);
+  RollBack({1, 2}, 50);
   At(1).cluster_id = At(2).cluster_id = 0xB;
-  Work({1, 2});
+  SetWorking({1, 2});
   EXPECT_EQ(Choose(), "none") << "without a record, nothing shows that the restore was meant";
-  Look().lineage = backup::Lineage({{.cluster_id = 0xB, .from = kCluster}});
+  Survey().lineage = backup::Lineage({{.cluster_id = 0xB, .from = kCluster}});
   EXPECT_EQ(Choose(), "replace");
   EXPECT_EQ(decision().to_replace, Indexes{0});
   ExpectScreen("old-member-returns");
@@ -307,7 +308,7 @@ TEST_F(DecideTest, AnOldMemberThatReturnsDoesNotOutrankTheRestoredCluster) {
 
 TEST_F(DecideTest, ARestoreThatHasNeverServedReplacesNoData) {
   At(0) = {.log = Continue({}, 1, 5, 1), .cluster_id = 0xB};
-  Look().lineage = backup::Lineage({{.cluster_id = 0xB, .from = kCluster}});
+  Survey().lineage = backup::Lineage({{.cluster_id = 0xB, .from = kCluster}});
   EXPECT_EQ(Choose(), "replace");
   EXPECT_EQ(decision().to_start, (Indexes{1, 2}));
   EXPECT_TRUE(outcome_.losses.empty());
@@ -323,12 +324,12 @@ TEST_F(DecideTest, ALogThatIsAheadOfTheBackupNeedsAChoice) {
   EXPECT_TRUE(Refuses("`--from "));
 }
 
-TEST_F(DecideTest, UsersAndKeysOfTheOldApiAreNotGivenUpUnasked) {
+TEST_F(DecideTest, DiscardingUsersOrV2KeysNeedsAChoice) {
   Archive(100);
-  SetBack({2}, 90);
-  Harm({0, 1}, Damage::kErased);
-  ClusterSurvey& facts = Look();
-  mvcc::HistorySummary& survivor = MachineOf(facts, 2).data.history;
+  RollBack({2}, 90);
+  SetDamage({0, 1}, Damage::kErased);
+  ClusterSurvey& facts = Survey();
+  mvcc::HistorySummary& survivor = HostOfMember(facts, 2).data.history;
   facts.states[0].history.auth = survivor.auth = {.revision = 5};
   EXPECT_EQ(Choose(), "restore");
   survivor.auth = {.revision = 5, .is_enabled = true};
@@ -342,59 +343,59 @@ TEST_F(DecideTest, UsersAndKeysOfTheOldApiAreNotGivenUpUnasked) {
   EXPECT_TRUE(testing::HasParts(outcome_.losses[0].text, {"--force-new-cluster"}));
 }
 
-TEST_F(DecideTest, AMemberThatWorksOnDeletedFilesIsAFault) {
-  Work({0, 1, 2});
-  Harm({1}, Damage::kErased);
+TEST_F(DecideTest, AMemberRunningOnDeletedFilesIsABlocker) {
+  SetWorking({0, 1, 2});
+  SetDamage({1}, Damage::kErased);
   EXPECT_EQ(Choose(), "none");
   ExpectScreen("deleted-files");
 }
 
-TEST_F(DecideTest, ThePlanSaysThatAReplacedLearnerVotes) {
+TEST_F(DecideTest, ThePlanSaysThatAReplacedLearnerIsPromoted) {
   At(2).is_learner = true;
-  Work({0, 1});
-  Harm({2}, Damage::kErased);
+  SetWorking({0, 1});
+  SetDamage({2}, Damage::kErased);
   EXPECT_EQ(Choose(), "replace");
   ExpectScreen("learner");
 }
 
 TEST_F(DecideTest, GoneMembersThatReturnDoNotReplaceTheRecoveredCluster) {
   At(0).cluster_id = 0xB;
-  Work({1, 2});
-  Look().lineage = backup::Lineage({{.cluster_id = 0xB, .from = kCluster}});
+  SetWorking({1, 2});
+  Survey().lineage = backup::Lineage({{.cluster_id = 0xB, .from = kCluster}});
   EXPECT_EQ(Choose(), "none");
   ExpectScreen("old-cluster-returns");
 }
 
-TEST_F(DecideTest, AMemberThatHasSplitOffByForceCondemnsNoOther) {
+TEST_F(DecideTest, ForceNewClusterOnOneMemberDoesNotReplaceTheOthers) {
   At(0).log = Continue(all_, 1000, 5);
-  Work({0, 1, 2});
-  Look().members[0].view.members.resize(1);
+  SetWorking({0, 1, 2});
+  Survey().members[0].view.members.resize(1);
   EXPECT_EQ(Choose(), "none");
   ExpectScreen("two-clusters");
 }
 
 TEST_F(DecideTest, ALearnerIsNotAPartOfTheQuorum) {
   At(2).is_learner = true;
-  Harm({1}, Damage::kErased);
+  SetDamage({1}, Damage::kErased);
   EXPECT_EQ(Choose(), "rebuild");
   EXPECT_EQ(decision().source, 0U);
 }
 
-TEST_F(DecideTest, AMemberThatWouldNotStartAgainIsAFault) {
-  Work({0, 1, 2});
+TEST_F(DecideTest, AMemberThatCouldNotRestartIsABlocker) {
+  SetWorking({0, 1, 2});
   EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(outcome_.proposal.obstacles.empty());
   EXPECT_TRUE(outcome_.proposal.findings.empty());
   EXPECT_TRUE(outcome_.proposal.losses.empty());
-  Look().members[1].view.obstacles = {Refusal("the certificate has expired")};
+  Survey().members[1].view.obstacles = {Refusal("the certificate has expired")};
   EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("expired"));
 }
 
-TEST_F(DecideTest, AMachineBehindAFirewallIsNeitherCountedNorRestored) {
-  Harm({2}, Damage::kErased);
-  ClusterSurvey& facts = Look();
-  MachineOf(facts, 0).is_running = true;
+TEST_F(DecideTest, AHostBehindAFirewallIsNeitherCountedNorRestored) {
+  SetDamage({2}, Damage::kErased);
+  ClusterSurvey& facts = Survey();
+  HostOfMember(facts, 0).is_running = true;
   facts.members[0].view.silent = {"http://b", "http://c"};
   EXPECT_EQ(Choose(), "none");
   ExpectScreen("firewall");
@@ -404,17 +405,17 @@ TEST_F(DecideTest, AMachineBehindAFirewallIsNeitherCountedNorRestored) {
 
 TEST_F(DecideTest, AMemberThatAnInterruptedRunHasRemovedIsNotForgotten) {
   At(2).is_retired = true;
-  Harm({2}, Damage::kErased);
-  Work({0, 1});
+  SetDamage({2}, Damage::kErased);
+  SetWorking({0, 1});
   EXPECT_EQ(Choose(), "none");
-  Look().members[2].is_awaited = true;
+  Survey().members[2].is_awaited = true;
   EXPECT_EQ(Choose(), "replace");
 }
 
 TEST_F(DecideTest, LongNamesThatDifferOnlyAtTheEndIdentifyTheirMembers) {
-  Harm({0, 2}, Damage::kErased);
+  SetDamage({0, 2}, Damage::kErased);
   const std::string prefix(600, 'x');
-  for (MemberFacts& each : Look().members) {
+  for (MemberFacts& each : Survey().members) {
     each.member.name.insert(0, prefix);
     EXPECT_EQ(each.Label(), each.member.name);
   }
@@ -423,7 +424,7 @@ TEST_F(DecideTest, LongNamesThatDifferOnlyAtTheEndIdentifyTheirMembers) {
 }
 
 TEST_F(DecideTest, WithoutDataAndBackupsNothingIsDone) {
-  Harm({0, 1, 2}, Damage::kErased);
+  SetDamage({0, 1, 2}, Damage::kErased);
   EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("--from FILE"));
 }

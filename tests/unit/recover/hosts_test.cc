@@ -47,7 +47,7 @@ TEST_F(HostsTest, NoStepsArePrintedWhileTheOthersMayHaveBetterData) {
   view.listening = {down.members[1].member.peer_urls[0], down.members[2].member.peer_urls[0]};
   EXPECT_FALSE(has_steps(survey));
   EXPECT_TRUE(has_steps(survey, "a"));
-  view = {.members = {{.member = down.members[1].member, .answers = true, .revision = 99}}};
+  view = {.members = {{.member = down.members[1].member, .responds = true, .revision = 99}}};
   EXPECT_FALSE(has_steps(survey));
 }
 
@@ -81,7 +81,7 @@ TEST_F(HostsTest, AChosenRebuildIsRefusedIfItCannotFormACluster) {
   EXPECT_EQ(Decide(survey, {}).to_start, (Indexes{0, 2}));
 }
 
-TEST_F(HostsTest, AMemberThatRunsWithoutRespondingGetsNoGuess) {
+TEST_F(HostsTest, NoCauseIsGuessedForAnUnresponsiveMember) {
   world_.members[0].works = world_.members[1].works = true;
   ClusterSurvey survey = Observe(world_);
   MemberFacts& member = survey.members[2];
@@ -89,7 +89,7 @@ TEST_F(HostsTest, AMemberThatRunsWithoutRespondingGetsNoGuess) {
   member.host_facts.value().setup.errors = {"an error"};
   for (MemberFacts& each : survey.members) {
     member.view.listening.push_back(each.member.peer_urls.front());
-    for (LiveMember& live : each.view.members) live.answers = live.works;
+    for (LiveMember& live : each.view.members) live.responds = live.works;
   }
   EXPECT_TRUE(testing::HasParts(TextOf(Recover(world_, survey).proposal),
                                 {"the cause is unknown", "[an error]"}));

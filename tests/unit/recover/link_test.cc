@@ -47,7 +47,7 @@ TEST(Link, AnAgentLetsTheOperatorsCommandFormatSuggestions) {
   const recover::MemberProgress progress(link);
   const Invocation suggested{"snapshot save", {"FILE"}};
 
-  // The link echoes, so the answer is queued before the question.
+  // The link echoes, so the response is queued before the request.
   ASSERT_TRUE(link.Send({{"output", "with flags"}}).ok());
   EXPECT_EQ(progress.printer()(suggested), "with flags");
   EXPECT_EQ(*ReadRecord<Invocation>(link.Receive()->head.at("format")), suggested);

@@ -1,5 +1,5 @@
-// Plays many worlds with a known truth through the decision and the guard. The truth judges: it has
-// the writes of each copy, and uses neither the comparison of histories nor the decision.
+// Runs the decision and the guard on many simulated clusters. The oracle knows the writes of each
+// copy, and uses neither the comparison of histories nor the decision.
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 
@@ -21,17 +21,17 @@ namespace {
 constexpr std::uint32_t kWorlds = 100'000;
 using Ids = std::set<std::uint32_t>;
 
-// The number of a world decides all about it.
+// Generates a world deterministically from its number.
 class WorldMaker {
  public:
   explicit WorldMaker(std::uint32_t number) : random_(number * 2'654'435'761U + 1) {}
 
   World Make() {
-    // A new leader has followed the first writes.
+    // A new leader was elected after the first writes.
     const std::size_t first_term = Below(4);
     main_ = Continue(Continue({}, 1, first_term), 10, Below(4), 3);
-    cut_off_ = Continue(First(main_, first_term), 20, 1 + Below(4), 2, false);
-    // Machines were set back or have begun again, and can have got the same term once more.
+    partitioned_ = Continue(First(main_, first_term), 20, 1 + Below(4), 2, false);
+    // Hosts were rolled back or bootstrapped again, and may have reused a term.
     branch_ = Continue(First(main_, Below(main_.size() + 1)), 30, Below(4), 3 + Below(2));
     has_branch_ = Below(3) == 0;
     World world;
@@ -60,8 +60,8 @@ class WorldMaker {
     member.unapplied = std::min(Below(3), member.log.size());
     member.unconfirmed = Below(member.unapplied + 1);
     if (Below(10) == 0) {
-      member.log = cut_off_;
-      member.unapplied = member.unconfirmed = cut_off_.size() - first_term;
+      member.log = partitioned_;
+      member.unapplied = member.unconfirmed = partitioned_.size() - first_term;
     } else if (Below(20) == 0) {
       member = {.log = Continue({}, 40, Below(3)), .cluster_id = 0xB};
     }
@@ -86,7 +86,7 @@ class WorldMaker {
 
   std::minstd_rand random_;
   Writes main_;
-  Writes cut_off_;
+  Writes partitioned_;
   Writes branch_;
   bool has_branch_ = false;
 };
@@ -99,15 +99,15 @@ Ids AcknowledgedIn(const Writes& writes) {
   return ids;
 }
 
-// The writes that can still be read on the machine of the member.
+// Returns the writes that are still readable on the member's host.
 Writes ReadableOn(const ModelMember& member) {
   if (member.is_gone || member.damage == Damage::kErased || member.damage >= Damage::kUnreadable)
     return {};
   return member.damage == Damage::kLogLost ? First(member.log, member.applied()) : member.log;
 }
 
-// Every log with which the cluster can go on. Raft elects any voter whose log is at least as new
-// as those of a quorum.
+// Returns every log with which the cluster may continue. Raft can elect any voting member whose log
+// is at least as new as the logs of a quorum.
 std::vector<Writes> ListResults(const World& world, const Decision& decision) {
   if (decision.strategy == Strategy::kRebuild) {
     const ModelMember& source = world.members[decision.source];
@@ -166,8 +166,8 @@ std::string Show(const World& world, const Proposal& proposal) {
   return text.str() + TextOf(proposal);
 }
 
-// Returns the copy whose acknowledged writes the plan gives up without naming it, or without the
-// operator's choice although it knows them; empty: there is none.
+// Returns a copy whose acknowledged writes the plan discards without reporting it, or knowingly but
+// without the operator's choice. Returns an empty string if there is none.
 std::string FindSilentLoss(const World& world, const Outcome& outcome,
                            const DecisionOptions& options) {
   const Proposal& proposal = outcome.proposal;
@@ -193,7 +193,7 @@ std::string FindSilentLoss(const World& world, const Outcome& outcome,
 
 // Makes one copy, or one fact of a copy, unreadable. Returns its member or destination; a
 // missing fact can also leave the other side of a comparison unknown, which has the name "".
-std::string Obscure(std::uint32_t number, ClusterSurvey& survey) {
+std::string MakeUnreadable(std::uint32_t number, ClusterSurvey& survey) {
   const std::size_t kind = number % 5;
   if (kind == 4 && !survey.states.empty()) {
     survey.states.pop_back();
@@ -211,7 +211,7 @@ std::string Obscure(std::uint32_t number, ClusterSurvey& survey) {
   return member.Label();
 }
 
-// Does what the refusal says. Returns false if it names no step.
+// Applies the refusal's remedy. Returns false if it has none.
 bool FollowAdvice(const std::string& refusal, World& world, DecisionOptions& options) {
   const auto has = [&](const std::string& words) {
     return refusal.find(words) != std::string::npos;
@@ -239,7 +239,7 @@ bool FollowAdvice(const std::string& refusal, World& world, DecisionOptions& opt
 }
 
 // Whether the plan admits that it cannot judge this copy, or any copy if `name` is empty.
-bool AdmitsDoubt(const Outcome& outcome, const std::string& name) {
+bool ReportsUncertainty(const Outcome& outcome, const std::string& name) {
   for (const Loss& loss : outcome.losses) {
     if (!loss.is_certain && !loss.is_unconfirmed && loss.copy.ends_with(name)) return true;
   }
@@ -254,32 +254,32 @@ bool AdmitsDoubt(const Outcome& outcome, const std::string& name) {
   return false;
 }
 
-// Returns a description if a missing fact has made the plan bolder without a word.
-std::string FindHiddenDoubt(std::uint32_t number, const World& world, const Outcome& before) {
+// Returns a description if a missing fact silently made the plan riskier.
+std::string FindHiddenUncertainty(std::uint32_t number, const World& world, const Outcome& before) {
   ClusterSurvey survey = Observe(world);
-  const std::string name = Obscure(number, survey);
+  const std::string name = MakeUnreadable(number, survey);
   const Outcome after = Recover(world, std::move(survey));
-  if (!after.proposal.changes() || AdmitsDoubt(after, name)) return "";
-  bool is_bolder = !before.proposal.changes() && !before.proposal.obstacles.empty();
+  if (!after.proposal.changes() || ReportsUncertainty(after, name)) return "";
+  bool is_riskier = !before.proposal.changes() && !before.proposal.obstacles.empty();
   for (std::size_t i = 0; i < world.members.size(); ++i) {
-    is_bolder = is_bolder || (NamesInLoss(before, NameAt(i)) && !NamesInLoss(after, NameAt(i)));
+    is_riskier = is_riskier || (NamesInLoss(before, NameAt(i)) && !NamesInLoss(after, NameAt(i)));
   }
-  return is_bolder ? "without the evidence:\n" + TextOf(after.proposal) : "";
+  return is_riskier ? "without the evidence:\n" + TextOf(after.proposal) : "";
 }
 
 // Follows the advice of each refusal. Returns the first property that does not hold.
-std::string Play(std::uint32_t number, std::set<Strategy>& ways) {
+std::string Simulate(std::uint32_t number, std::set<Strategy>& strategies) {
   constexpr std::size_t kStepsMax = 8;
   World world = WorldMaker(number).Make();
   DecisionOptions options;
   for (std::size_t step = 0;; ++step) {
     const Outcome outcome = Recover(world, Observe(world), options);
     const Proposal& proposal = outcome.proposal;
-    ways.insert(outcome.decision.strategy);
+    strategies.insert(outcome.decision.strategy);
     std::string fault = FindSilentLoss(world, outcome, options);
     if (!fault.empty())
       return "writes of " + fault + " are lost silently\n" + Show(world, proposal);
-    if (step == 0) fault = FindHiddenDoubt(number, world, outcome);
+    if (step == 0) fault = FindHiddenUncertainty(number, world, outcome);
     if (!fault.empty()) return Show(world, proposal) + "\n" + fault;
     if (proposal.obstacles.empty()) return "";
     if (step == kStepsMax || !FollowAdvice(proposal.obstacles.front().message(), world, options)) {
@@ -288,19 +288,19 @@ std::string Play(std::uint32_t number, std::set<Strategy>& ways) {
   }
 }
 
-TEST(Model, NoWriteIsLostSilentlyMissingEvidenceIsNamedAndEveryRefusalLeadsOn) {
+TEST(Model, ReportsEveryLossAndUncertaintyAndEveryRefusalHasAWorkingRemedy) {
   constexpr int kFaultsShown = 5;
-  std::set<Strategy> ways;
+  std::set<Strategy> strategies;
   int faults = 0;
-  // A prime, because Obscure() chooses by remainders of the number.
+  // The step is prime, because MakeUnreadable() chooses by remainders of the number.
   const auto step = static_cast<std::uint32_t>(testing::FaultStep(37));
   for (std::uint32_t number = 0; number < kWorlds && faults < kFaultsShown; number += step) {
-    const std::string fault = Play(number, ways);
+    const std::string fault = Simulate(number, strategies);
     if (fault.empty()) continue;
     ++faults;
     ADD_FAILURE() << "world " << number << ": " << fault;
   }
-  EXPECT_EQ(ways.size(), 5U);
+  EXPECT_EQ(strategies.size(), 5U);
 }
 
 // Moves a member to a new address in some worlds, and splits the cluster in others.
@@ -314,32 +314,32 @@ World MakeDisplacedWorld(std::uint32_t number) {
   return world;
 }
 
-// What `member replace` concludes from the answers of the cluster, if all hashes agree.
-upkeep::Fault JudgeForReplace(const upkeep::Look& look, const etcd::Member& member) {
+// Returns the verdict of `member replace` on the cluster's responses, if all hashes agree.
+upkeep::Fault JudgeForReplace(const upkeep::Look& polled, const etcd::Member& member) {
   collector::HashCheck hashes;
-  for (const etcd::Member& each : look.members) hashes.agreeing.push_back(each.id);
+  for (const etcd::Member& each : polled.members) hashes.agreeing.push_back(each.id);
   hashes.agreeing.push_back(0);  // so that an only member has something to agree with
   const upkeep::ReplaceTarget target{.etcd = {.name = member.name, .peer_urls = member.peer_urls},
                                      .replaces = member.name,
                                      .is_manual = true};
-  return upkeep::FindReplacement(look, target, false, {.compare_hashes = [&] { return hashes; }})
+  return upkeep::FindReplacement(polled, target, false, {.compare_hashes = [&] { return hashes; }})
       ->fault;
 }
 
-void ExpectSameDataVerdict(const upkeep::Look& look, const ClusterSurvey& survey,
+void ExpectSameDataVerdict(const upkeep::Look& polled, const ClusterSurvey& survey,
                            const Outcome& outcome) {
-  const diagnosis::DataMark now = diagnosis::MarkOf(look.Diagnose(), kNow).value();
+  const diagnosis::DataMark now = diagnosis::MarkOf(polled.Diagnose(), kNow).value();
   const bool keeps_cluster = outcome.decision.kept.kind == KeptData::Kind::kWorking;
   for (const DataCopy& copy : ListCopies(survey)) {
     if (copy.works || !copy.history.revision) continue;
     const bool is_newer = copy.history.cluster_id == kCluster &&
                           diagnosis::FindLoss({kCluster, *copy.history.revision}, now);
     EXPECT_FALSE(is_newer && keeps_cluster) << "`status` finds a loss against " << copy.name;
-    if (!copy.member || look.Find(*copy.member + 1) == nullptr) continue;
+    if (!copy.member || polled.Find(*copy.member + 1) == nullptr) continue;
     const MemberData& data = survey.members[*copy.member].host_facts.value().data;
     if (data.state != DataState::kIntact) continue;
     const upkeep::Fault fault =
-        upkeep::JudgeRejoin({copy.history, data.member_id, {}}, *copy.member + 1, look).fault;
+        upkeep::JudgeRejoin({copy.history, data.member_id, {}}, *copy.member + 1, polled).fault;
     EXPECT_EQ(fault == upkeep::Fault::kAhead, is_newer) << copy.name;
     if (!keeps_cluster) continue;
     const bool is_started = std::ranges::count(outcome.decision.to_start, *copy.member) > 0;
@@ -372,12 +372,12 @@ TEST(Model, AllCommandsAgreeOnHealthAndOnTheNewestData) {
   constexpr std::uint32_t kDiagnosedWorlds = 5'000;
   for (std::uint32_t number = 0; number < kDiagnosedWorlds && !HasFailure(); ++number) {
     const World world = MakeDisplacedWorld(number);
-    const etcd::ClusterView view = AskEndpoints(world);
+    const etcd::ClusterView view = QueryEndpoints(world);
     const diagnosis::Verdict status = diagnosis::Diagnose({.view = view});
     const ClusterSurvey survey = Observe(world, view);
     const Outcome outcome = Recover(world, survey);
     SCOPED_TRACE(fmt::format("world {}\n{}", number, Show(world, outcome.proposal)));
-    const upkeep::Look look{view, etcd::AgreedMembers(view).value_or(etcd::MemberList())};
+    const upkeep::Look polled{view, etcd::AgreedMembers(view).value_or(etcd::MemberList())};
 
     ExpectDoctorAgrees(world, view);
     EXPECT_EQ(status.Has(Cause::kDuplicateMember), world.is_split);
@@ -385,17 +385,17 @@ TEST(Model, AllCommandsAgreeOnHealthAndOnTheNewestData) {
     if (world.is_split) {
       EXPECT_FALSE(outcome.proposal.changes());
       EXPECT_FALSE(outcome.proposal.obstacles.empty());
-      EXPECT_EQ(JudgeForReplace(look, look.members.front()), upkeep::Fault::kUnknown);
+      EXPECT_EQ(JudgeForReplace(polled, polled.members.front()), upkeep::Fault::kUnknown);
       continue;
     }
     for (std::size_t i = 0; i < world.members.size(); ++i) {
       EXPECT_EQ(status.Works(i + 1), world.members[i].works);
       EXPECT_EQ(survey.Works(survey.members[i]), world.members[i].works);
     }
-    for (const etcd::Member& member : look.members) {
-      EXPECT_EQ(JudgeForReplace(look, member) == upkeep::Fault::kNone, status.Works(member.id));
+    for (const etcd::Member& member : polled.members) {
+      EXPECT_EQ(JudgeForReplace(polled, member) == upkeep::Fault::kNone, status.Works(member.id));
     }
-    if (status.has_quorum == true) ExpectSameDataVerdict(look, survey, outcome);
+    if (status.has_quorum == true) ExpectSameDataVerdict(polled, survey, outcome);
   }
 }
 

@@ -195,7 +195,7 @@ TEST_F(ProposalTest, NamesThatDoNotResolveAreNeitherAFirewallNorAnAccessProblem)
   EXPECT_FALSE(Says(survey, "SSH access"));
 }
 
-TEST_F(ProposalTest, AFailedRehearsalIsNotCalledReady) {
+TEST_F(ProposalTest, AFailedDryRunIsNotReportedAsReady) {
   ClusterSurvey survey = Observe(world_);
   survey.members[0].readiness.emplace();
   survey.members[1].readiness = {.rebuild = {Refusal("no room")}};
@@ -207,7 +207,7 @@ TEST_F(ProposalTest, AFailedRehearsalIsNotCalledReady) {
   testing::ExpectGoldenText("recover/rehearsal", TextOf(proposal) + "\n");
 }
 
-TEST_F(ProposalTest, ALossBeforeTheFirstBackupIsAFault) {
+TEST_F(ProposalTest, ALossBeforeTheFirstBackupIsABlocker) {
   ClusterSurvey survey = Observe(world_);
   survey.loss = diagnosis::FindLoss({kCluster, 50}, {kCluster, 11});
   EXPECT_TRUE(Says(survey, "etcd-warden backup adopt"));

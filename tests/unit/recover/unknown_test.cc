@@ -141,13 +141,14 @@ TEST(FailedRpc, NeverImprovesThePlan) {
   const ModelMember ahead{.log = Continue({}, 1, 20)};
   for (const ModelMember& third : {healthy, erased, ahead, ModelMember{healthy.log}}) {
     const World world{.members = {healthy, healthy, third}};
-    const Proposal before = Recover(world, Observe(world, AskEndpoints(world))).proposal;
-    testing::FailEachRpc(AskEndpoints(world), [&](const etcd::ClusterView& view) {
+    const Proposal before = Recover(world, Observe(world, QueryEndpoints(world))).proposal;
+    testing::FailEachRpc(QueryEndpoints(world), [&](const etcd::ClusterView& view) {
       const Proposal after = Recover(world, Observe(world, view)).proposal;
       EXPECT_EQ(after.strategy, before.strategy) << TextOf(after);
-      const bool is_unproven =
+      const bool is_unverified =
           diagnosis::Diagnose({.view = view}).voters_working < (third.works ? 3 : 2);
-      EXPECT_EQ(after.obstacles.empty(), before.obstacles.empty() && !is_unproven) << TextOf(after);
+      EXPECT_EQ(after.obstacles.empty(), before.obstacles.empty() && !is_unverified)
+          << TextOf(after);
     });
   }
 }

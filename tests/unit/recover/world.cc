@@ -24,7 +24,7 @@ Members ListOfWorld(const World& world, std::optional<std::size_t> own) {
   return list;
 }
 
-// The log begins with an entry that is no write, so write n has the index and the revision n + 1.
+// The log begins with an entry that is not a write, so write n has index and revision n + 1.
 mvcc::HistorySummary SummaryOf(const Writes& writes, std::uint64_t cluster_id, bool is_compacted) {
   const auto revision = static_cast<std::int64_t>(writes.size() + 1);
   mvcc::HistorySummary history{.cluster_id = cluster_id,
@@ -152,7 +152,7 @@ ClusterSurvey Observe(const World& world) {
   return survey;
 }
 
-etcd::ClusterView AskEndpoints(const World& world) {
+etcd::ClusterView QueryEndpoints(const World& world) {
   const auto url = [](const std::string& name) { return "http://" + name + ":2379"; };
   const auto leader =
       std::ranges::find(world.members, true, &ModelMember::works) - world.members.begin();
@@ -185,7 +185,7 @@ ClusterSurvey Observe(const World& world, const etcd::ClusterView& view) {
   const LiveView shared = describe(view);
   for (std::size_t i = 0; i < world.members.size(); ++i) {
     if (!world.members[i].works) continue;
-    // An agent asks its own etcd, and the members that this etcd lists.
+    // An agent queries its local etcd, and the members that this etcd lists.
     survey.members[i].view = world.is_split ? describe({.endpoints = {view.endpoints[i]}}) : shared;
   }
   return survey;

@@ -1,5 +1,5 @@
-// A cluster with a known truth: which writes were acknowledged, and which copy has them. The tests
-// describe a world, and Observe turns it into the facts that a survey would find there.
+// A simulated cluster that records which writes were acknowledged, and which copies have them. A
+// test describes a World, and Observe() turns it into the survey that a recovery would see.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +15,7 @@ namespace warden::recover {
 inline constexpr WallTime kNow{Seconds(1'800'000'000)};
 inline constexpr std::uint64_t kCluster = 0xA;
 
-// One write makes one entry of the log and one revision. Two keys take the writes in turn.
+// Each write creates one log entry and one revision. Writes alternate between two keys.
 struct Write {
   std::uint32_t id = 0;
   std::uint64_t term = 2;
@@ -23,7 +23,7 @@ struct Write {
 };
 using Writes = std::vector<Write>;
 
-// `start` continued by so many writes with new ids.
+// Returns `start` followed by `count` writes with new IDs.
 inline Writes Continue(Writes start, std::uint32_t first_id, std::size_t count,
                        std::uint64_t term = 2, bool is_acknowledged = true) {
   for (std::uint32_t i = 0; i < count; ++i) start.push_back({first_id + i, term, is_acknowledged});
@@ -45,8 +45,8 @@ enum class Damage : std::uint8_t {
 
 struct ModelMember {
   Writes log;
-  std::size_t unapplied = 0;    // of the last writes; the database lacks them
-  std::size_t unconfirmed = 0;  // of these, the member does not know that a quorum has them
+  std::size_t unapplied = 0;    // trailing writes that the database lacks
+  std::size_t unconfirmed = 0;  // of those, the ones that are not known to be committed
   bool is_compacted = false;
   std::uint64_t cluster_id = kCluster;
   Damage damage = Damage::kNone;
@@ -70,7 +70,7 @@ struct ModelState {
 
 struct World {
   std::vector<ModelMember> members;
-  std::vector<ModelState> states = {};  // the latest first
+  std::vector<ModelState> states = {};  // newest first
   bool is_split = false;                // each host was restored alone, so all have the same ids
 };
 
@@ -83,12 +83,12 @@ Members ListOfWorld(const World& world, std::optional<std::size_t> own = {});
 mvcc::HistorySummary SummaryOf(const Writes& writes, std::uint64_t cluster_id, bool is_compacted);
 void AddLog(const ModelMember& member, mvcc::HistorySummary& history);
 ClusterSurvey Observe(const World& world);
-// What the endpoints of all members answer.
-etcd::ClusterView AskEndpoints(const World& world);
-// Replaces the modelled health of the members by the diagnosis of these answers.
+// Returns the responses of all members' endpoints.
+etcd::ClusterView QueryEndpoints(const World& world);
+// Replaces the members' modelled health with the diagnosis of these responses.
 ClusterSurvey Observe(const World& world, const etcd::ClusterView& view);
 
-// The plan and its obstacles.
+// The plan and its blockers.
 std::string TextOf(const Proposal& proposal);
 
 struct Outcome {
