@@ -13,14 +13,14 @@ namespace warden::machine {
 namespace {
 
 constexpr std::size_t kApiServerFileBytesMax = std::size_t{1} << 20;
-// Kubernetes publishes the certificate of its authority in this ConfigMap.
+// Kubernetes publishes its CA certificate in this ConfigMap.
 constexpr std::string_view kPublishedCaKey = "/registry/configmaps/kube-system/kube-root-ca.crt";
 // A plan stores only the text of a finding, so this cannot be a Remedy.
 constexpr const char* kExtractHint =
     ". If the control plane's files were backed up, `files extract` with the same backup ID or "
     "time restores the matching ones";
 
-Finding WarnOfApiServer(std::string text) {
+Finding ApiServerWarning(std::string text) {
   return {.severity = Severity::kWarning, .subject = kKubernetesSubject, .found = std::move(text)};
 }
 
@@ -28,16 +28,16 @@ Finding WarnOfApiServer(std::string text) {
 void CheckClusterCa(const ApiServerFiles& server, std::string_view published, Findings& findings) {
   if (!server.failure.ok())
     findings.push_back(
-        WarnOfApiServer("the cluster CA was not checked: " + server.failure.message()));
+        ApiServerWarning("the cluster CA was not checked: " + server.failure.message()));
   if (server.ca_file.empty()) return;
-  // The second line of a certificate in PEM has its serial number.
+  // The second line of a PEM certificate contains its serial number.
   const std::vector<std::string_view> lines = Split(server.ca, '\n');
   const bool is_readable = lines.size() > 1;
   if (is_readable && (published.empty() || !lines[0].starts_with("-----BEGIN") ||
                       published.find(Trim(lines[1])) != std::string_view::npos)) {
     return;
   }
-  findings.push_back(WarnOfApiServer(
+  findings.push_back(ApiServerWarning(
       server.ca_file.string() +
       (is_readable ? " is not the certificate authority of the snapshot" : " cannot be read") +
       "; without the old certificates, kubelets and service account tokens are rejected: restore "
@@ -62,7 +62,7 @@ Finding JudgeEncryption(const ApiServerFiles& server, const std::set<std::string
   if (!server.keys.ok()) reason = file + " cannot be read as an EncryptionConfiguration";
   if (file.empty()) reason = "no API server on this host has an EncryptionConfiguration";
   if (!server.failure.ok()) reason = "the API server manifest cannot be read";
-  return WarnOfApiServer(
+  return ApiServerWarning(
       needs + ", but " + reason +
       "; an API server becomes ready only if its --encryption-provider-config contains these keys" +
       kExtractHint);

@@ -1,5 +1,5 @@
-// Names the files that a backup of Kubernetes needs in addition to etcd, and checks those of this
-// machine against a snapshot: the certificates, and the keys with which the API server encrypts.
+// Lists the files that a Kubernetes restore needs in addition to etcd's data, and checks this
+// host's CA certificate and encryption keys against a snapshot.
 #pragma once
 
 #include <cstdint>
@@ -18,29 +18,29 @@ namespace warden::machine {
 inline constexpr const char* kApiServerManifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 inline constexpr const char* kKubernetesSubject = "kubernetes";
 
-// The paths are those of the machine. The default stands for a machine without an API server.
+// All paths are host paths. A default-constructed value means that the host has no API server.
 struct ApiServerFiles {
   bool is_here = false;
-  Files::Path ca_file = {};          // It is empty if the manifest does not name it.
-  Files::Path encryption_file = {};  // It is empty if the manifest does not name it.
-  std::string ca = {};               // It is empty if the file cannot be read.
+  Files::Path ca_file = {};          // empty if the manifest does not specify it
+  Files::Path encryption_file = {};  // empty if the manifest does not specify it
+  std::string ca = {};               // the file's contents; empty if it cannot be read
   Result<kubernetes::EncryptionKeys> keys = kubernetes::EncryptionKeys();
   Status failure = {};  // why a manifest that may exist was not read
 };
 
-// Reads the manifest of the static pod, and the two files that it names.
+// Reads the static pod manifest, and the CA and encryption files that it specifies.
 ApiServerFiles ReadApiServer(Files& files, const Files::Path& manifest = kApiServerManifest);
-// The same for files that are not on this host yet.
+// Like ReadApiServer, but for backed-up files that have not been extracted yet.
 using FileReader = std::function<Result<std::string>(const Files::Path&)>;
 ApiServerFiles ReadSavedApiServer(const FileReader& read,
                                   const Files::Path& manifest = kApiServerManifest);
 
-// Returns the note that `init`, `doctor` and the plan of a restore show.
+// Returns the note that `init`, `doctor` and restore plans show.
 Finding NoteOnApiServer(const ApiServerFiles& server);
 
-// Returns this note, and a warning if the certificate authority of this machine is not that of the
-// snapshot, or if nothing shows that the API server can read the encrypted values at the revision.
-// Reads the records once, and twice more if some are encrypted. Fails as mvcc::KeySpace::ForEach.
+// Returns that note, plus warnings if this host's CA differs from the snapshot's, or if the API
+// server may be unable to decrypt the values at `revision`. Scans the records once, or three times
+// if some are encrypted. Returns the errors of mvcc::KeySpace::ForEach.
 Result<Findings> CheckApiServer(const ApiServerFiles& server, const mvcc::KeySpace& keys,
                                 std::int64_t revision, const std::stop_token& stop);
 

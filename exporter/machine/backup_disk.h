@@ -13,7 +13,7 @@ namespace warden::machine {
 // shared with etcd unless it is clearly dedicated.
 std::string SuggestMinFree(Files& files, const Files::Path& directory);
 
-// The same for a disk that is shared with this kubelet, and the percentage in that value.
+// The `min_free` value for a disk that is shared with this kubelet, and the percentage in it.
 std::string FormatNodeFloor(const KubeletLimits& kubelet);
 int ChooseNodeFloorPercent(const KubeletLimits& kubelet);
 

@@ -31,7 +31,7 @@ std::string DescribeSetupFile(const EtcdSetup& setup, const std::string& flag) {
   return fmt::format("{} ({})", setting.value, setting.Place());
 }
 
-// Installers give every CA the same name, so the date tells them apart.
+// Installers give every CA the same name, so the issue date is needed to distinguish them.
 std::string DescribeAuthorities(const Certificates& trusted) {
   if (trusted.size() > 1) return Count(trusted.size(), "certificate");
   const Result<Validity> validity = ValidityOf(trusted.front().get());

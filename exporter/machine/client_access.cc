@@ -7,21 +7,21 @@
 
 #include "exporter/datadir/data_directory.h"
 
-namespace warden::machine {
+namespace warden::host_name {
 namespace {
 
 constexpr std::uint16_t kDefaultClientPort = 2379;
-constexpr std::array<const char*, 5> kUsualAuthorities = {
+constexpr std::array<const char*, 5> kDefaultCaFiles = {
     "/etc/kubernetes/pki/etcd/ca.crt", "/etc/ssl/etcd/ssl/ca.pem",
     "/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt",
     "/var/lib/rancher/rke2/server/tls/etcd/server-ca.crt", "/system/secrets/etcd/ca.crt"};
 
 // Adds the client certificate that an installer has put next to the CA. Kubespray names it after
-// the machine.
-void AddInstallersPair(Files& files, const std::string& machine, config::TlsConfig& tls) {
+// the host.
+void AddInstallerClientCert(Files& files, const std::string& host_name, config::TlsConfig& tls) {
   const std::array<std::pair<std::string, std::string>, 4> pairs = {
       {{"healthcheck-client.crt", "healthcheck-client.key"},
-       {"admin-" + machine + ".pem", "admin-" + machine + "-key.pem"},
+       {"admin-" + host_name + ".pem", "admin-" + host_name + "-key.pem"},
        {"client.crt", "client.key"},
        {"admin.crt", "admin.key"}}};
   const Files::Path directory = tls.ca_file.parent_path();
@@ -36,7 +36,7 @@ void AddInstallersPair(Files& files, const std::string& machine, config::TlsConf
 config::TlsConfig FindTlsFiles(Files& files, const InstalledEtcd& etcd, const std::string& host) {
   config::TlsConfig tls;
   tls.ca_file = etcd.server_tls.ca_file;
-  if (tls.ca_file.empty()) {  // etcd asks for no client certificate
+  if (tls.ca_file.empty()) {  // etcd does not require client certificates
     for (const char* name : {"ca.crt", "ca.pem"}) {
       const Files::Path beside = etcd.server_tls.cert_file.parent_path() / name;
       if (beside.is_absolute() && Exists(files, beside).IgnoreError("the system CAs apply") == true)
@@ -46,13 +46,14 @@ config::TlsConfig FindTlsFiles(Files& files, const InstalledEtcd& etcd, const st
   }
   constexpr std::string_view kMember = "member-";
   const std::string server = etcd.server_tls.cert_file.stem().string();
-  AddInstallersPair(files, server.starts_with(kMember) ? server.substr(kMember.size()) : host, tls);
-  // The certificate of a server is mostly valid for clients too, because etcd's gateway needs that.
+  AddInstallerClientCert(files, server.starts_with(kMember) ? server.substr(kMember.size()) : host,
+                         tls);
+  // A server certificate usually allows client authentication too, as etcd's gateway needs that.
   return tls.cert_file.empty() ? etcd.server_tls : tls;
 }
 
-// Prefers the plain default address, which needs no certificates. Otherwise takes an advertised
-// URL, because the certificate of the server is made for it.
+// Prefers the plaintext default address, which needs no certificates. Otherwise uses an advertised
+// URL, because the server certificate is issued for it.
 std::optional<config::Endpoint> ChooseEndpoint(const InstalledEtcd& etcd) {
   for (const std::string& url : etcd.listen_client_urls) {
     const auto endpoint = config::ParseEndpoint(url);
@@ -91,7 +92,7 @@ std::vector<ClientAccess> FindClientAccess(Files& files,
   std::vector<ClientAccess> found;
   for (const InstalledEtcd& etcd : installed) {
     const std::optional<config::Endpoint> endpoint = ChooseEndpoint(etcd);
-    // A process without a service and at another port is an experiment or a drill.
+    // A process without a service on a non-default port is probably an experiment or a drill.
     if (!endpoint || etcd.is_hint || (etcd.is_process && !HasDefaultPort(*endpoint))) continue;
     found.push_back({.source = etcd.source,
                      .endpoint = *endpoint,
@@ -100,16 +101,16 @@ std::vector<ClientAccess> FindClientAccess(Files& files,
                      .has_data = MayExist(files, datadir::DatabaseIn(etcd.data_dir))});
   }
   if (std::ranges::any_of(found, [](const auto& each) { return each.endpoint.tls; })) return found;
-  for (const Files::Path authority : kUsualAuthorities) {
-    ClientAccess usual{.source = authority.parent_path().string(),
+  for (const Files::Path ca_path : kDefaultCaFiles) {
+    ClientAccess usual{.source = ca_path.parent_path().string(),
                        .endpoint = *config::ParseEndpoint("https://127.0.0.1:2379")};
-    usual.tls.ca_file = authority;
-    AddInstallersPair(files, host, usual.tls);
-    if (!MayExist(files, authority) || usual.tls.cert_file.empty()) continue;
+    usual.tls.ca_file = ca_path;
+    AddInstallerClientCert(files, host, usual.tls);
+    if (!MayExist(files, ca_path) || usual.tls.cert_file.empty()) continue;
     found.push_back(std::move(usual));
     break;
   }
   return found;
 }
 
-}  // namespace warden::machine
+}  // namespace warden::host_name

@@ -1,4 +1,4 @@
-// Finds the address and the certificates with which a client reaches an etcd of this machine.
+// Finds the endpoint and TLS files with which a client can connect to an etcd on this host.
 #pragma once
 
 #include <string>
@@ -19,14 +19,14 @@ struct ClientAccess {
   bool has_data = false;                               // this etcd has run
 };
 
-// Whether the URL leads to 127.0.0.1:2379, with or without TLS.
+// Whether the URL refers to 127.0.0.1:2379, with or without TLS.
 bool IsDefaultAddress(const config::Endpoint& endpoint);
 bool IsPlainDefault(const config::Endpoint& endpoint);  // the same, without TLS
 bool HasDefaultPort(const config::Endpoint& endpoint);
 
-// Returns an entry for each etcd whose settings are known. If none of them has TLS, adds an entry
-// for the certificates of kubeadm, Kubespray, K3s, RKE2 or Talos at their usual paths. Files that
-// the user may not look at count as existing, so that the error for them can advise sudo.
+// Returns an entry for each etcd whose settings are known. If none of them uses TLS, adds an entry
+// for the certificates of kubeadm, Kubespray, K3s, RKE2 or Talos at their default paths.
+// Inaccessible files count as existing, so that the resulting error can suggest sudo.
 std::vector<ClientAccess> FindClientAccess(Files& files,
                                            const std::vector<InstalledEtcd>& installed,
                                            const std::string& host);

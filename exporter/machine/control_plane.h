@@ -1,5 +1,5 @@
-// The static pods of a control-plane node during a restore: what their manifests say, and whether
-// they can be stopped and would start on the restored data.
+// Reads the static pod manifests of a control plane node for a restore, and checks that the pods
+// can be stopped and would start on the restored data.
 #pragma once
 
 #include <string>
@@ -13,26 +13,26 @@
 
 namespace warden::machine {
 
-// The journal of a restore keeps this record, so that a later run or an undo needs nothing else.
-// Only the directories say where a manifest is, so a kill cannot make the record wrong.
+// The restore journal stores this record, so that a resumed run or an undo needs nothing else. It
+// omits each manifest's current location, so a crash cannot make it stale.
 struct ControlPlane : PodFiles {
-  std::string client_url = {};  // where etcd is asked for its health
+  std::string client_url = {};  // for health checks
   std::string peer_url = {};    // where etcd listens before it has a quorum
   friend bool operator==(const ControlPlane&, const ControlPlane&) = default;
 
   void ListFields(RecordFields& fields);
 };
 
-// kInvalidArgument: the journal has another record.
+// Fails with kInvalidArgument if the journal contains a different kind of record.
 Result<ControlPlane> ParseControlPlane(const Json& record);
 
 struct InspectedPods {
-  ControlPlane control_plane;  // has no holding directory
+  ControlPlane control_plane;  // its holding directory is not set
   std::vector<std::string> remarks;
 };
 
-// Reads the manifests in the directory of the kubelet, or in `holding` if an earlier run has moved
-// them there. kFailedPrecondition names every obstacle. Changes nothing.
+// Reads the manifests in the kubelet's directory, or in `holding` if an earlier run has moved them
+// there. Fails with a kFailedPrecondition error that lists every blocker. Changes nothing.
 Result<InspectedPods> InspectPods(Files& files, const RestoredMember& member,
                                   const Files::Path& manifests, const Files::Path& holding = {});
 

@@ -19,7 +19,7 @@ class PathResolver {
     if (std::optional<Files::Path> on_host = to_host_(path)) return *std::move(on_host);
     return NotUnderstood("etcd runs in a container, and no volume contains its " + what);
   }
-  // Empty if the setting is missing or the file is out of reach.
+  // Returns an empty path if the setting is missing or no volume contains the file.
   Files::Path OrEmpty(const std::string& value) const {
     const Result<Files::Path> path = OnHost(value, "");
     return value.empty() || !path.ok() ? Files::Path() : *path;

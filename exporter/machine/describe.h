@@ -1,4 +1,4 @@
-// What an etcd makes of its flags, its variables and its configuration file.
+// Derives etcd's effective settings from its flags, environment and configuration file.
 #pragma once
 
 #include <functional>
@@ -12,16 +12,16 @@
 
 namespace warden::machine {
 
-// The path on this machine for a path in a container; nullopt: no volume shows it.
+// Maps a container path to a host path. Returns nullopt if no volume contains it.
 using HostPaths = std::function<std::optional<Files::Path>(const Files::Path&)>;
 
-// `launch` starts etcd itself. `to_host` is empty unless etcd runs in a container, whose image can
-// have further settings; the data directory must then be named. Fails if the configuration file or
-// the data directory is out of reach.
+// `launch` must run etcd directly. `to_host` is set only for a container, whose image may add
+// settings, so the data directory must then be explicit. Fails if the configuration file or the
+// data directory is not accessible from the host.
 Result<InstalledEtcd> DescribeLaunch(const SettingsFiles& files, const Launch& launch,
                                      const HostPaths& to_host = {});
 
-// An etcd about which nothing is known but where it comes from.
+// Returns a placeholder for an etcd whose settings could not be determined.
 inline InstalledEtcd UnknownEtcd(std::string source, const Status& reason) {
   return {.source = std::move(source), .unknown = reason.message()};
 }

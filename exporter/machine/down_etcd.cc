@@ -21,7 +21,7 @@ std::string DescribeLastLine(const EtcdLog& log) {
   return fmt::format("its log ends with [{}]", MessageOfLine(log.lines.back()));
 }
 
-// Returns the mismatch that explains the most, or OK.
+// Returns the most severe mismatch that could explain the outage, or OK.
 Status FindOwnMismatch(const DownEtcd& etcd, const mvcc::Member* listed) {
   if (!etcd.setup) return {};
   const StoredMember& stored = etcd.setup->stored;
@@ -44,7 +44,7 @@ Status FindOwnMismatch(const DownEtcd& etcd, const mvcc::Member* listed) {
 std::vector<std::string> ClientUrlsOf(const InstalledEtcd& etcd) {
   std::vector<std::string> urls = etcd.client_urls;
   urls.insert(urls.end(), etcd.listen_client_urls.begin(), etcd.listen_client_urls.end());
-  // Settings that cannot be understood are a likely reason for the failure.
+  // Fall back to the default, because settings that cannot be parsed may be why etcd is down.
   if (urls.empty()) urls.emplace_back("http://127.0.0.1:2379");
   return urls;
 }

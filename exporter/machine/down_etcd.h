@@ -1,4 +1,4 @@
-// Explains an etcd that does not respond, from what its host, container engine or pod knows.
+// Explains why an etcd is not responding, using its host, container engine or pod.
 #pragma once
 
 #include <optional>
@@ -14,8 +14,8 @@ namespace warden::machine {
 
 struct DownEtcd {
   std::string source;                   // "etcd.service", "container/etcd-1"
-  std::string name = {};                // of the member; empty: unknown
-  std::vector<std::string> urls = {};   // at which this host would reach it
+  std::string name = {};                // the member name; empty if unknown
+  std::vector<std::string> urls = {};   // its client URLs
   std::optional<bool> is_running = {};  // nullopt: unknown
   std::string state = {};               // such as "CrashLoopBackOff"; may be empty
   EtcdLog log = {};

@@ -210,7 +210,8 @@ std::vector<std::string> ListCurrentErrors(const std::vector<std::string>& log) 
 
 std::string DescribeEnd(const EtcdEnd& end) {
   const std::string_view meaning = FailureOf(end.cause).meaning;
-  // Text in quotes is never wrapped on a terminal, and the message can have quotes of its own.
+  // Uses brackets, because the terminal output never wraps quoted text, and the message can contain
+  // quotes of its own.
   return fmt::format("[{}]{}{}", end.message, meaning.empty() ? "" : ": ", meaning);
 }
 

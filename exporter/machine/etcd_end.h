@@ -1,4 +1,5 @@
 // Finds the line in etcd's log that says why it exited, or why it cannot finish starting. Pure.
+// In this module, an "end" is such a fatal error or startup blocker.
 #pragma once
 
 #include <optional>
@@ -14,7 +15,7 @@ namespace warden::machine {
 
 struct EtcdEnd {
   EndCause cause = EndCause::kOther;
-  std::string message = {};  // in the words of etcd
+  std::string message = {};  // as etcd logged it
 
   void ListFields(RecordFields& fields);
 };
@@ -38,7 +39,7 @@ std::vector<std::string> KeepRecentLines(const std::vector<std::string>& log, Wa
 // Up to three different warnings and errors since etcd last started. Those about peers come first.
 std::vector<std::string> ListCurrentErrors(const std::vector<std::string>& log);
 
-// These take a line without its prefix.
+// These expect a line from WithoutLogPrefix.
 bool IsStartLine(std::string_view line);
 bool IsReadyLine(std::string_view line);
 bool IsFatalLine(std::string_view line);

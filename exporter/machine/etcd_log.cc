@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t kLogLines = 12;
 constexpr std::uint64_t kLogTailBytes = std::uint64_t{512} << 10;
 
-// Returns the time of the last change, and the end of the text.
+// Returns the file's change time and its tail.
 Result<std::pair<std::int64_t, std::string>> ReadTail(Files& files, const Files::Path& path) {
   WARDEN_ASSIGN_OR_RETURN(const auto file, files.Open(path));
   WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());

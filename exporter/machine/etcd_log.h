@@ -1,4 +1,4 @@
-// The end of the log of an etcd, which says why it does not start.
+// Reads the tail of etcd's log, which usually shows why etcd does not start.
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@ struct InstalledEtcd;
 inline constexpr int kLogTailLines = 1000;
 
 struct EtcdLog {
-  // With their timestamps, which tell the runs of a restart loop apart.
+  // The lines keep their timestamps, which distinguish the runs of a restart loop.
   std::vector<std::string> lines = {};
   std::string command = {};  // shows more of the log
   Status failure = {};       // why the log could not be read
@@ -37,7 +37,7 @@ struct PodRun {
 // The logs that the kubelet has kept, oldest first.
 Result<std::vector<PodRun>> ReadPodRuns(Files& files, const Files::Path& pods = "/var/log/pods");
 
-// Lines for people: the fatal error if there is one, or else the end of the log.
+// Returns the lines to show the user: the fatal error if there is one, or else the log's tail.
 std::vector<std::string> DescribeLog(const EtcdLog& log);
 
 }  // namespace warden::machine

@@ -69,7 +69,7 @@ void ReadTlsFiles(Files& files, const InstalledEtcd& etcd, const std::string& pr
   add(prefix + "cert-file", cert_file);
   if (is_peer && !etcd.peer_ca_file.empty()) add("peer-trusted-ca-file", etcd.peer_ca_file);
 
-  // A pod can see its files at other paths than the host does.
+  // A pod can mount the files at paths that differ from the host's.
   const Setting cert = setup.Get(prefix + "cert-file");
   const Setting key = LocateSetting(files, etcd, prefix + "key-file");
   const bool is_on_host =

@@ -35,7 +35,7 @@ struct StoredMember {
 struct EtcdSetup {
   std::string source = {};  // as in InstalledEtcd
   bool is_in_container = false;
-  // By flag. Empty if a distribution or a container's start script computes the settings.
+  // Keyed by flag name. Empty if a distribution or a container's start script computes them.
   std::map<std::string, Setting> settings = {};
   std::map<std::string, std::string> certificates = {};  // PEM, by the flag that specifies the file
   std::vector<Status> key_errors = {};                   // key pairs that etcd cannot load

@@ -10,20 +10,21 @@
 namespace warden::machine {
 namespace {
 
-// etcd compares only the URLs of the other members with the cluster, and not their names.
-std::multiset<std::string> PlacesIn(std::string_view initial_cluster, const std::string& name) {
-  std::multiset<std::string> places;
+// Drops the other members' names, because etcd compares only their URLs with the cluster.
+std::multiset<std::string> NormalizeInitialCluster(std::string_view initial_cluster,
+                                                   const std::string& name) {
+  std::multiset<std::string> entries;
   for (const std::string_view each : Split(initial_cluster, ',')) {
-    places.emplace(each.starts_with(name + "=") ? each : each.substr(each.find('=') + 1));
+    entries.emplace(each.starts_with(name + "=") ? each : each.substr(each.find('=') + 1));
   }
-  return places;
+  return entries;
 }
 
 // The settings that an edit must not change.
 ProgramFlags OtherSettings(const EtcdSettings& settings) {
   ProgramFlags all = settings.file.value_or(settings.flags);
   for (const auto& [name, value] : settings.environment) {
-    // A variable such as ETCD_OPTS has flags, which are compared as flags.
+    // A variable such as ETCD_OPTS contains flags, which are already compared as flags.
     if (name.starts_with("ETCD_") && value.find("-initial-cluster") == std::string::npos) {
       all.emplace(name, value);
     }
@@ -35,12 +36,12 @@ ProgramFlags OtherSettings(const EtcdSettings& settings) {
   return all;
 }
 
-bool HasBoth(const EtcdSettings& settings, std::string_view flag) {
+bool IsBothFlagAndVariable(const EtcdSettings& settings, std::string_view flag) {
   return settings.flags.contains(flag) && settings.environment.contains(EtcdVariable(flag));
 }
 
-Result<std::optional<InstalledEtcd>> ReadAgain(Files& files, const InstalledEtcd& etcd,
-                                               const InstalledOptions& options) {
+Result<std::optional<InstalledEtcd>> RereadEtcd(Files& files, const InstalledEtcd& etcd,
+                                                const InstalledOptions& options) {
   WARDEN_ASSIGN_OR_RETURN(const auto installed, FindInstalled(files, options));
   for (const InstalledEtcd& each : installed) {
     if (!each.is_process && each.unknown.empty() && each.data_dir == etcd.data_dir)
@@ -59,25 +60,26 @@ Result<std::optional<JoinEdit>> FindJoinEdit(Files& files, const InstalledEtcd& 
                                              const InstalledOptions& options,
                                              const std::string& initial_cluster,
                                              std::string_view state) {
-  const auto by_hand = [&](const std::string& fault) {
+  const auto manual_edit_error = [&](const std::string& reason) {
     return Status(Code::kFailedPrecondition,
-                  "the settings of " + etcd.source + " cannot be changed: " + fault,
+                  "the settings of " + etcd.source + " cannot be changed: " + reason,
                   "set " + ShellWord("--initial-cluster=" + initial_cluster) +
                       " and --initial-cluster-state=" + std::string(state) + " manually");
   };
   const auto has_members = [&](const InstalledEtcd& read) {
-    return PlacesIn(read.initial_cluster, etcd.name) == PlacesIn(initial_cluster, etcd.name);
+    return NormalizeInitialCluster(read.initial_cluster, etcd.name) ==
+           NormalizeInitialCluster(initial_cluster, etcd.name);
   };
-  WARDEN_ASSIGN_OR_RETURN(const auto now, ReadAgain(files, etcd, options));
-  if (!now) return by_hand("they can no longer be read");
+  WARDEN_ASSIGN_OR_RETURN(const auto now, RereadEtcd(files, etcd, options));
+  if (!now) return manual_edit_error("they can no longer be read");
   if (has_members(*now) && now->joins == (state == kJoin)) return std::optional<JoinEdit>();
   if (!HasOnly(initial_cluster, "._-:/[]=,"))
-    return by_hand("a name or a URL has special characters");
+    return manual_edit_error("a name or a URL has special characters");
   InstalledOptions copy = options;
   copy.ask_systemd = nullptr;  // systemd cannot read the copy
-  WARDEN_ASSIGN_OR_RETURN(const auto before, ReadAgain(files, etcd, copy));
-  if (!before) return by_hand("only systemd understands them");
-  std::string fault = "--initial-cluster is missing";
+  WARDEN_ASSIGN_OR_RETURN(const auto before, RereadEtcd(files, etcd, copy));
+  if (!before) return manual_edit_error("only systemd understands them");
+  std::string reason = "--initial-cluster is missing";
   for (const Files::Path& file : before->settings_files) {
     const Result<std::string> text = SettingsFiles(files, options.edited).Read(file);
     if (text.status().code() == Code::kNotFound) continue;  // an optional EnvironmentFile
@@ -85,15 +87,15 @@ Result<std::optional<JoinEdit>> FindJoinEdit(Files& files, const InstalledEtcd& 
     const auto changed = SetInitialCluster(*text, has_members(*now) ? "" : initial_cluster, state);
     if (!changed) continue;
     copy.edited = {{file, *changed}};
-    WARDEN_ASSIGN_OR_RETURN(const auto after, ReadAgain(files, etcd, copy));
+    WARDEN_ASSIGN_OR_RETURN(const auto after, RereadEtcd(files, etcd, copy));
     if (after && has_members(*after) && after->joins == (state == kJoin) &&
-        !HasBoth(after->settings, "initial-cluster-state") &&
+        !IsBothFlagAndVariable(after->settings, "initial-cluster-state") &&
         OtherSettings(after->settings) == OtherSettings(before->settings)) {
       return std::optional(JoinEdit{.file = file, .text = *changed});
     }
-    fault = "etcd would not use a change in " + file.string();
+    reason = "etcd would not use a change in " + file.string();
   }
-  return by_hand(fault);
+  return manual_edit_error(reason);
 }
 
 }  // namespace warden::machine

@@ -1,5 +1,5 @@
-// Finds the edit with which an etcd gets another --initial-cluster and --initial-cluster-state.
-// Each edit is tried on a copy in memory, and the settings are read back from this copy.
+// Finds the edit that changes etcd's --initial-cluster and --initial-cluster-state. Each candidate
+// is applied to an in-memory copy, and verified by reading the settings back from it.
 #pragma once
 
 #include <optional>
@@ -16,14 +16,14 @@ struct JoinEdit {
   std::string text;
 };
 
-// Returns nullopt if etcd has these values already. Fails if no edit gives exactly these values and
-// leaves all other settings as they are; the message says what to set by hand. Changes nothing.
+// Returns nullopt if etcd already has these values. Fails if no edit sets exactly these values
+// without affecting other settings; the error then says what to set manually. Changes nothing.
 Result<std::optional<JoinEdit>> FindJoinEdit(Files& files, const InstalledEtcd& etcd,
                                              const InstalledOptions& options,
                                              const std::string& initial_cluster,
                                              std::string_view state);
 
-// Whether a name or a URL means the same in a unit, a manifest, an environment file and a shell.
+// Whether a name or URL needs no quoting in a unit, manifest, environment file or shell.
 bool IsPlainText(std::string_view text);
 
 }  // namespace warden::machine

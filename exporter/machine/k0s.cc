@@ -15,7 +15,7 @@ std::optional<Result<InstalledEtcd>> DescribeK0s(Files& files, const Launch& lau
   ProgramFlags flags = ReadFlags(launch.command);
   flags.emplace("data-dir", "/var/lib/k0s");
   const Files::Path top = datadir::Shortest(launch.directory / flags.at("data-dir"));
-  // k0s makes this certificate only for an etcd of its own.
+  // k0s creates this certificate only if it manages etcd itself.
   if (files.Stat(top / "pki/etcd/server.crt").status().code() == Code::kNotFound)
     return std::nullopt;
   InstalledEtcd etcd;
@@ -27,7 +27,7 @@ std::optional<Result<InstalledEtcd>> DescribeK0s(Files& files, const Launch& lau
   if (account) etcd.user = "etcd";
   etcd.listen_client_urls = etcd.client_urls = {"https://127.0.0.1:2379"};
   etcd.server_tls.ca_file = top / "pki/etcd/ca.crt";
-  // The commands of k0s ask etcd with this certificate.
+  // k0s's own commands connect to etcd with this certificate.
   etcd.server_tls.cert_file = top / "pki/apiserver-etcd-client.crt";
   etcd.server_tls.key_file = top / "pki/apiserver-etcd-client.key";
   return etcd;

@@ -1,4 +1,4 @@
-// Finds the etcd that a controller of k0s starts.
+// Finds the etcd that a k0s controller starts.
 #pragma once
 
 #include <optional>
@@ -11,8 +11,8 @@ namespace warden::machine {
 
 bool IsK0sController(const Launch& launch);
 
-// nullopt: this k0s has another database, or an external etcd. The peer URL is unknown, because k0s
-// can choose it at the start.
+// Returns nullopt if k0s uses another datastore or an external etcd. The peer URL stays unknown,
+// because k0s can choose it at startup.
 std::optional<Result<InstalledEtcd>> DescribeK0s(Files& files, const Launch& launch,
                                                  const std::string& host);
 

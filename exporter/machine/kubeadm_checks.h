@@ -1,4 +1,4 @@
-// Two problems of a kubeadm node that a restore of etcd's data cannot fix.
+// Detects two problems on a kubeadm node that restoring etcd's data cannot fix.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Reads how much free disk space the kubelet of this host insists on.
+// Reads the free disk space thresholds of this host's kubelet.
 #pragma once
 
 #include <cstdint>

@@ -11,8 +11,8 @@
 namespace warden::machine {
 namespace {
 
-// These programs change neither the variables, nor the directory, nor the user.
-constexpr std::array<std::string_view, 11> kStarters = {
+// These wrappers do not change the environment, the working directory or the user.
+constexpr std::array<std::string_view, 11> kTransparentWrappers = {
     "nice",    "ionice", "chrt", "taskset",   "numactl",        "stdbuf",
     "prlimit", "nohup",  "tini", "dumb-init", "systemd-inhibit"};
 constexpr std::array<std::string_view, 14> kSetAtStart = {
@@ -59,7 +59,7 @@ Result<Launch> Unwrap(Launch launch) {
       while (next != words.end() && Assign(*next, launch.environment)) ++next;
       if (next != words.end() && next->starts_with('-')) return NotUnderstood("env has options");
       words.erase(words.begin(), next);
-    } else if (std::ranges::count(kStarters, program) > 0) {
+    } else if (std::ranges::count(kTransparentWrappers, program) > 0) {
       words.erase(words.begin(),
                   std::find_if_not(words.begin() + 1, words.end(), IsOptionOrNumber));
     } else {

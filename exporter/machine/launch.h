@@ -1,4 +1,4 @@
-// A program with its arguments, variables and directory, as a service or a pod starts it.
+// A command with its environment and working directory, as a service or a pod starts it.
 #pragma once
 
 #include <string>
@@ -16,15 +16,15 @@ struct Launch {
   ProgramFlags environment = {};
   Files::Path directory = "/";
 
-  // The name of the program without its directory; empty without a command.
+  // The base name of the binary, or an empty string if there is no command.
   std::string Program() const;
-  // The value of a variable; empty if it is not set. Fails for variables such as HOME, which
-  // systemd or a shell sets at the start.
+  // Returns an empty string for an unset variable. Fails for variables such as HOME, which systemd
+  // or a shell sets at startup.
   Result<std::string> Variable(std::string_view name) const;
 };
 
-// Returns the program that runs in the end, behind `sh -c`, `env`, `nice` and similar programs.
-// Fails for a shell command that does more than to set variables and the directory.
+// Strips wrappers such as `sh -c`, `env` and `nice`, and returns the command that they run. Fails
+// if a shell command does more than set variables and the working directory.
 Result<Launch> Unwrap(Launch launch);
 
 }  // namespace warden::machine

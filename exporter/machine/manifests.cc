@@ -12,16 +12,16 @@ namespace warden::machine {
 namespace {
 
 constexpr const char* kManifestName = "etcd.yaml";
-constexpr std::array<std::string_view, 6> kPlaceSettings = {
+constexpr std::array<std::string_view, 6> kIdentityAndPathSettings = {
     "config-file", "data-dir", "wal-dir", "name", "initial-cluster", "initial-advertise-peer-urls"};
 
-// The kubelet gives some variables their values, and puts variables into "$(NAME)".
+// Fails if a relevant setting depends on a value that the kubelet computes or expands from $(NAME).
 Status CheckIsLiteral(const StaticPod& pod) {
   const bool has_shell = !pod.command.empty() && pod.command.front().ends_with("sh");
   if (has_shell && !pod.computed.empty()) {
     return NotUnderstood("a shell gets the variable " + pod.computed.front() + " from the kubelet");
   }
-  for (const std::string_view flag : kPlaceSettings) {
+  for (const std::string_view flag : kIdentityAndPathSettings) {
     const std::string* value = pod.EtcdSetting(flag);
     if ((value != nullptr && value->find("$(") != std::string::npos) ||
         std::ranges::count(pod.computed, EtcdVariable(flag)) > 0) {
@@ -36,7 +36,7 @@ Result<InstalledEtcd> DescribePod(const SettingsFiles& files, const Files::Path&
   WARDEN_ASSIGN_OR_RETURN(const StaticPod pod, ParseStaticPod(text, "etcd", manifest));
   WARDEN_RETURN_IF_ERROR(CheckIsLiteral(pod));
   Launch launch{.command = pod.command, .environment = pod.environment};
-  // Without a program, the image starts etcd.
+  // If the manifest specifies no binary, the image's entrypoint runs etcd.
   if (launch.command.empty() || launch.command.front().starts_with('-')) {
     launch.command.insert(launch.command.begin(), "etcd");
   }
@@ -65,12 +65,12 @@ Result<std::vector<Files::Path>> FindManifests(const SettingsFiles& files,
   const Files::Path& holding = options.holding;
   if (options.edited.contains(directory / kManifestName))
     return std::vector{directory / kManifestName};
-  const auto is_there = [&](const Files::Path& path) { return MayExist(files.files(), path); };
-  if (is_there(directory / kManifestName)) return std::vector{directory / kManifestName};
-  if (!holding.empty() && is_there(holding / kManifestName))
+  const auto may_exist = [&](const Files::Path& path) { return MayExist(files.files(), path); };
+  if (may_exist(directory / kManifestName)) return std::vector{directory / kManifestName};
+  if (!holding.empty() && may_exist(holding / kManifestName))
     return std::vector{holding / kManifestName};
   auto held = files.Match(directory.parent_path() / "etcd-warden-restore-*" / kManifestName);
-  if (held.ok()) std::erase_if(*held, [&](const Files::Path& path) { return !is_there(path); });
+  if (held.ok()) std::erase_if(*held, [&](const Files::Path& path) { return !may_exist(path); });
   return held;
 }
 

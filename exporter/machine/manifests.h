@@ -1,4 +1,4 @@
-// Finds the etcd that is a static pod of the kubelet.
+// Finds an etcd that runs as a static pod.
 #pragma once
 
 #include <vector>

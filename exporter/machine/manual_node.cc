@@ -18,7 +18,7 @@ class ManualNode : public MemberNode {
              .subject = "machine",
              .found = "cannot check the new member's disk, settings or version"}};
   }
-  Status Stop() override { return {}; }  // the removal ends the old etcd
+  Status Stop() override { return {}; }  // etcd exits when its member is removed
   Status SetJoin(const std::string& initial_cluster) override {
     initial_cluster_ = initial_cluster;
     return {};

@@ -1,5 +1,5 @@
-// A member whose etcd the operator stops and starts, such as a pod of a StatefulSet or a service of
-// compose. The node only says what to do.
+// A MemberNode for an etcd that the operator stops and starts manually, such as a StatefulSet pod
+// or a Compose service. It only prints instructions.
 #pragma once
 
 #include <functional>

@@ -29,7 +29,7 @@ Effect OutageIf(bool is_certain) {
   return is_certain ? Effect::kOutage : Effect::kPossible;
 }
 
-// 5 for "3.5.21".
+// Returns the minor version, such as 5 for "3.5.21".
 std::optional<int> MinorOfVersion(std::string_view version) {
   const std::vector<std::string_view> parts = Split(version, '.');
   return parts.size() >= 2 && parts[0] == "3" ? ParseNumber<int>(parts[1]) : std::nullopt;
@@ -46,29 +46,33 @@ std::optional<bool> HasAddressOf(const EtcdSetup& setup, const std::string& url)
   return known == setup.addresses.end() ? std::nullopt : std::optional(known->second);
 }
 
-enum class Reach : std::uint8_t { kOtherAddress, kOtherScheme, kListens };  // the best last
+enum class ListenerMatch : std::uint8_t { kOtherAddress, kOtherScheme, kListens };  // the best last
 
-Reach ReachOfUrl(const EtcdSetup& setup, const std::string& listen_url, const std::string& url) {
+ListenerMatch MatchListenUrl(const EtcdSetup& setup, const std::string& listen_url,
+                             const std::string& url) {
   const Result<HostAndPort> listener = ParseHostAndPort(listen_url);
   const Result<HostAndPort> target = ParseHostAndPort(url);
-  if (!listener.ok() || !target.ok()) return Reach::kListens;
+  if (!listener.ok() || !target.ok()) return ListenerMatch::kListens;
   // A container's ports can be mapped, and an address that the host lacks can be forwarded to it.
   if (listener->port != target->port)
-    return setup.is_in_container ? Reach::kListens : Reach::kOtherAddress;
+    return setup.is_in_container ? ListenerMatch::kListens : ListenerMatch::kOtherAddress;
   const bool is_wildcard = listener->host == "0.0.0.0" || listener->host == "::";
   const bool is_other_host = !is_wildcard && listener->host != target->host &&
                              HasAddressOf(setup, url) == true &&
                              !(IsLoopbackUrl(listen_url) && IsLoopbackUrl(url));
-  if (is_other_host) return Reach::kOtherAddress;
-  return listen_url.starts_with("https://") == url.starts_with("https://") ? Reach::kListens
-                                                                           : Reach::kOtherScheme;
+  if (is_other_host) return ListenerMatch::kOtherAddress;
+  return listen_url.starts_with("https://") == url.starts_with("https://")
+             ? ListenerMatch::kListens
+             : ListenerMatch::kOtherScheme;
 }
 
-Reach ReachOfUrls(const EtcdSetup& setup, const std::vector<std::string>& urls) {
+ListenerMatch MatchListenUrls(const EtcdSetup& setup, const std::vector<std::string>& urls) {
   const std::vector<std::string> listen_urls = setup.GetList(kListenPeerFlag);
-  Reach best = listen_urls.empty() || urls.empty() ? Reach::kListens : Reach::kOtherAddress;
+  ListenerMatch best =
+      listen_urls.empty() || urls.empty() ? ListenerMatch::kListens : ListenerMatch::kOtherAddress;
   for (const std::string& listen_url : listen_urls) {
-    for (const std::string& url : urls) best = std::max(best, ReachOfUrl(setup, listen_url, url));
+    for (const std::string& url : urls)
+      best = std::max(best, MatchListenUrl(setup, listen_url, url));
   }
   return best;
 }
@@ -80,8 +84,10 @@ void ComparePeerUrls(const ComparedMember& member, Mismatches& found) {
   const std::vector<std::string> advertised = setup.GetList(kAdvertisePeerFlag);
   const bool is_changed = !advertised.empty() && advertised != member.peer_urls;
   const std::string listed = Join(member.peer_urls, ",");
-  const Reach reach = ReachOfUrls(setup, member.peer_urls);
-  if (reach == Reach::kListens || (reach == Reach::kOtherAddress && member.accepts_peers)) return;
+  const ListenerMatch match = MatchListenUrls(setup, member.peer_urls);
+  if (match == ListenerMatch::kListens ||
+      (match == ListenerMatch::kOtherAddress && member.accepts_peers))
+    return;
   // The old settings cannot be put back on a host that has moved, so `recover` has other advice.
   const bool has_moved = is_changed && HasAddressOf(setup, member.peer_urls.front()) != true &&
                          HostOfUrl(advertised.front()) != HostOfUrl(member.peer_urls.front());
@@ -91,7 +97,7 @@ void ComparePeerUrls(const ComparedMember& member, Mismatches& found) {
   const bool fits_new_member = is_changed && ListensForPeersAt(setup, advertised);
   if (fits_new_member && setup.stored.id == 0) return;
   // A proxy can forward an unchanged URL to another port. That shows only while etcd is running.
-  const bool is_certain = reach == Reach::kOtherScheme || is_changed || member.is_running;
+  const bool is_certain = match == ListenerMatch::kOtherScheme || is_changed || member.is_running;
   const Setting listen = setup.Get(kListenPeerFlag);
   const std::string cause =
       fmt::format("{} is {}, but the member list has {}, where the other members connect",
@@ -261,7 +267,7 @@ bool HasEffect(const Mismatches& mismatches, Mismatch::Effect effect) {
 }
 
 bool ListensForPeersAt(const EtcdSetup& setup, const std::vector<std::string>& urls) {
-  return ReachOfUrls(setup, urls) == Reach::kListens;
+  return MatchListenUrls(setup, urls) == ListenerMatch::kListens;
 }
 
 std::string DescribeUnknownCause(const EtcdSetup& setup) {

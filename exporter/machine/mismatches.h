@@ -36,13 +36,13 @@ struct Mismatch {
 };
 using Mismatches = std::vector<Mismatch>;
 
-// Returns the mismatches of each member, in the order of `members`. A missing fact is never one.
+// Returns each member's mismatches, in the order of `members`. Missing facts are not mismatches.
 std::vector<Mismatches> FindMismatches(const std::vector<ComparedMember>& members, WallTime now);
 
 bool HasEffect(const Mismatches& mismatches, Mismatch::Effect effect);
 
-// Whether etcd listens for peers at the scheme and port of one of the URLs, and at its address as
-// far as that can be told.
+// Whether etcd listens for peers on the scheme and port of one of the URLs, and on its address if
+// that can be determined.
 bool ListensForPeersAt(const EtcdSetup& setup, const std::vector<std::string>& urls);
 
 // For a running member that nothing explains: "the cause is unknown; its log reports [...]".

@@ -50,7 +50,7 @@ const Mount* FindMount(const std::vector<Mount>& mounts, const Files::Path& path
   const Mount* found = nullptr;
   for (const Mount& mount : mounts) {
     if (!datadir::IsWithin(error ? path : resolved, mount.point)) continue;
-    // Of several mounts at one place, the last is on top.
+    // If several mounts have the same mount point, the last one hides the others.
     if (found == nullptr || mount.point.native().size() >= found->point.native().size())
       found = &mount;
   }

@@ -10,7 +10,7 @@
 namespace warden::machine {
 namespace {
 
-// disable-etcd.sh moves the manifest to the second place.
+// disable-etcd.sh moves the manifest from the first path to the second.
 constexpr std::array<const char*, 2> kOpenShiftManifests = {
     "/etc/kubernetes/manifests/etcd-pod.yaml", "/home/core/assets/manifests-stopped/etcd-pod.yaml"};
 
@@ -28,7 +28,7 @@ Result<InstalledEtcd> DescribeOpenShift(const SettingsFiles& files, const Files:
   etcd.distribution = kOpenShift;
   etcd.listen_client_urls = {"https://127.0.0.1:2379"};
   WARDEN_ASSIGN_OR_RETURN(etcd.data_dir, find("ETCD_DATA_DIR"));
-  // OpenShift's own scripts ask etcd with the peer certificate of the node.
+  // OpenShift's own scripts connect to etcd with the node's peer certificate.
   WARDEN_ASSIGN_OR_RETURN(etcd.server_tls.ca_file, find("ETCDCTL_CACERT"));
   WARDEN_ASSIGN_OR_RETURN(etcd.server_tls.cert_file, find("ETCDCTL_CERT"));
   WARDEN_ASSIGN_OR_RETURN(etcd.server_tls.key_file, find("ETCDCTL_KEY"));

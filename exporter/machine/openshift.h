@@ -1,4 +1,4 @@
-// Finds the etcd of a control-plane node of OpenShift or OKD.
+// Finds etcd on an OpenShift or OKD control plane node.
 #pragma once
 
 #include <optional>
@@ -8,8 +8,8 @@
 
 namespace warden::machine {
 
-// A script in the pod computes the flags of etcd, so this reads only the variables and the volumes.
-// The name and the addresses of the member stay unknown.
+// A script in the pod computes etcd's flags, so this reads only the variables and volumes. The
+// member's name and addresses stay unknown.
 std::optional<InstalledEtcd> FindOpenShift(const SettingsFiles& files);
 
 }  // namespace warden::machine

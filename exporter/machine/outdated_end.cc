@@ -44,7 +44,7 @@ bool ArePortsFree(const EtcdSetup& setup, const Env& env) {
   const std::vector<HostAndPort> addresses = ListListenAddresses(setup);
   std::set<std::string> seen;
   for (const HostAndPort& each : addresses) {
-    // etcd also collides with itself, and that port is free once it has exited.
+    // etcd's own listen URLs can conflict, in which case the port is free once it has exited.
     const bool is_wildcard = each.host == "0.0.0.0" || each.host == "::";
     if (is_wildcard && std::ranges::count(addresses, each.port, &HostAndPort::port) > 1)
       return false;

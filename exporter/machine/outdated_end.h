@@ -1,5 +1,5 @@
-// Checks the error with which etcd exited against the present, so that an old log line is not
-// stated as a current fact.
+// Checks whether the error that etcd exited with still applies, so that an old log line is not
+// reported as a current problem.
 #pragma once
 
 #include "exporter/machine/etcd_setup.h"

@@ -14,17 +14,17 @@
 namespace warden::machine {
 namespace {
 
-constexpr Seconds kPeerPatience{3};
+constexpr Seconds kPeerCheckTimeout{3};
 
 Result<std::vector<IpAddress>> ResolveUrl(const std::string& url, const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(const HostAndPort address, ParseHostAndPort(url));
   if (const Result<IpAddress> literal = ParseIpAddress(address.host); literal.ok()) {
     return std::vector{*literal};
   }
-  return env.resolver.Resolve(address.host, env.clock.Steady() + kPeerPatience);
+  return env.resolver.Resolve(address.host, env.clock.Steady() + kPeerCheckTimeout);
 }
 
-bool IsOfAnotherMachine(const std::string& url, const Env& env) {
+bool ResolvesToOtherHost(const std::string& url, const Env& env) {
   const auto addresses = ResolveUrl(url, env);
   return addresses.ok() && std::ranges::all_of(*addresses, IsForeignAddress);
 }
@@ -36,7 +36,7 @@ Finding AddressFinding(Severity severity, std::string found, Remedy advice = {})
           .advice = std::move(advice)};
 }
 
-std::optional<Finding> FindListenFault(const InstalledEtcd& etcd, const Env& env) {
+std::optional<Finding> FindListenProblem(const InstalledEtcd& etcd, const Env& env) {
   std::vector<std::string> listens = etcd.settings.GetList("listen-peer-urls");
   if (listens.empty()) listens = {"http://localhost:2380"};
   if (std::ranges::all_of(listens, IsLoopbackUrl) &&
@@ -45,7 +45,7 @@ std::optional<Finding> FindListenFault(const InstalledEtcd& etcd, const Env& env
                           "set --listen-peer-urls to an address that they can reach");
   }
   for (const std::string& url : listens) {
-    if (etcd.is_in_container || !IsOfAnotherMachine(url, env)) continue;
+    if (etcd.is_in_container || !ResolvesToOtherHost(url, env)) continue;
     return AddressFinding(
         Severity::kError, "etcd cannot listen at " + url + ", which is not an address of this host",
         Remedy("correct the addresses in the settings, and update the peer URL with ",
@@ -60,9 +60,9 @@ Result<Certificates> ReadCertificates(Files& files, const Files::Path& path) {
   return ParseCertificates(text, path.string());
 }
 
-// Says what is wrong with the first certificate; empty if nothing is.
-std::string FindCertificateFault(const Certificates& chain, const InstalledEtcd& etcd,
-                                 const Env& env) {
+// Describes what is wrong with the leaf certificate, or returns an empty string.
+std::string FindCertificateProblem(const Certificates& chain, const InstalledEtcd& etcd,
+                                   const Env& env) {
   const Result<Validity> validity = ValidityOf(chain.front().get());
   if (!validity.ok()) return "has no readable dates";
   const WallTime now = env.clock.Now();
@@ -116,7 +116,7 @@ Finding CheckPeerCertificate(const InstalledEtcd& etcd, const Env& env) {
     finding.found = chain.error().message();
     return finding;
   }
-  const std::string fault = chain.ok() ? FindCertificateFault(*chain, etcd, env)
+  const std::string fault = chain.ok() ? FindCertificateProblem(*chain, etcd, env)
                                        : "cannot be read (" + chain.error().message() + ")";
   finding.found = "the peer certificate " + etcd.peer_cert_file.string() + " " +
                   (fault.empty() ? "is valid for " + Join(etcd.peer_urls, ", ") : fault);
@@ -137,11 +137,11 @@ Finding CheckPeerAddresses(const InstalledEtcd& etcd, const StartConditions& con
     return AddressFinding(Severity::kError, Join({"the peer URL", url, fault}, " "),
                           "set --initial-advertise-peer-urls to an address of this host");
   }
-  if (std::optional<Finding> fault = FindListenFault(etcd, env)) return *std::move(fault);
+  if (std::optional<Finding> fault = FindListenProblem(etcd, env)) return *std::move(fault);
   for (const std::string& url : conditions.live_peer_urls) {
-    const Deadline deadline{.at = env.clock.Steady() + kPeerPatience, .stop = env.stop};
-    const Result<TcpAnswer> answer = AskAddress(env.resolver, url, deadline);
-    if (answer.ok() ? *answer == TcpAnswer::kAccepted : url.starts_with("unix")) continue;
+    const Deadline deadline{.at = env.clock.Steady() + kPeerCheckTimeout, .stop = env.stop};
+    const Result<TcpAnswer> response = AskAddress(env.resolver, url, deadline);
+    if (response.ok() ? *response == TcpAnswer::kAccepted : url.starts_with("unix")) continue;
     return AddressFinding(
         Severity::kError, "this host cannot connect to the member at " + url,
         Remedy("check the firewalls; if that member has a new address, update it with ",
@@ -166,17 +166,17 @@ bool ShareAnAddress(const std::vector<std::string>& one, const std::vector<std::
                     const Env& env) {
   if (std::ranges::find_first_of(one, other) != one.end()) return true;
   const auto resolve = [&](const std::vector<std::string>& urls) {
-    std::set<std::pair<IpAddress, std::uint16_t>> places;
+    std::set<std::pair<IpAddress, std::uint16_t>> sockets;
     for (const std::string& url : urls) {
       const auto addresses = ResolveUrl(url, env);
       if (!addresses.ok()) continue;
-      for (const IpAddress& each : *addresses) places.emplace(each, ParseHostAndPort(url)->port);
+      for (const IpAddress& each : *addresses) sockets.emplace(each, ParseHostAndPort(url)->port);
     }
-    return places;
+    return sockets;
   };
-  const auto places = resolve(one);
+  const auto sockets = resolve(one);
   return std::ranges::any_of(resolve(other),
-                             [&](const auto& each) { return places.contains(each); });
+                             [&](const auto& each) { return sockets.contains(each); });
 }
 
 }  // namespace warden::machine

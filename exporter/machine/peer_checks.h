@@ -1,4 +1,4 @@
-// The checks of the preflight that concern the connections between the members.
+// The preflight checks for the connections between members.
 #pragma once
 
 #include <string>
@@ -9,18 +9,18 @@
 
 namespace warden::machine {
 
-// The peer certificate must be valid now, signed by the trusted CA, and made for the peer URLs.
+// The peer certificate must be current, signed by the trusted CA, and valid for the peer URLs.
 Finding CheckPeerCertificate(const InstalledEtcd& etcd, const Env& env);
 
-// The peer URLs must lead other machines to this etcd, and this machine must reach the others.
+// Other hosts must be able to use this etcd's peer URLs, and this host must reach theirs.
 Finding CheckPeerAddresses(const InstalledEtcd& etcd, const StartConditions& conditions,
                            const Env& env);
 
-// Says why members with the `other` peer URLs cannot connect to this URL; empty if its form allows
-// it. Pure.
+// Explains why members with the `other` peer URLs could not connect to `url`, judging only by its
+// form. Returns an empty string if they could. Pure.
 std::string FindFaultOfPeerUrl(const std::string& url, const std::vector<std::string>& other);
 
-// Whether a URL of each list has the same port and, after a look-up of the names, the same address.
+// Whether the two lists contain URLs that resolve to the same address and port.
 bool ShareAnAddress(const std::vector<std::string>& one, const std::vector<std::string>& other,
                     const Env& env);
 

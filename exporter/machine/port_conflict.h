@@ -12,7 +12,7 @@ namespace warden::machine {
 struct PortConflict {
   InstalledEtcd blocked;
   InstalledEtcd holder;
-  Status error;  // names both, and the remedy
+  Status error;  // describes both, and has the remedy
 };
 
 // Ignores a blocked service that is probably a leftover, such as the unit of an unused package.

@@ -41,8 +41,8 @@ Finding CheckForceNewCluster(const InstalledEtcd& etcd, const StartConditions& c
           .advice = "remove --force-new-cluster or ETCD_FORCE_NEW_CLUSTER from the settings"};
 }
 
-Finding CheckProgramVersion(const InstalledEtcd& etcd, const StartConditions& conditions,
-                            const Env& env) {
+Finding CheckBinaryVersion(const InstalledEtcd& etcd, const StartConditions& conditions,
+                           const Env& env) {
   Finding finding{.severity = Severity::kNotChecked, .subject = kVersionCheck};
   const Result<std::string> version = FindProgramVersion(etcd, env);
   if (!version.ok()) {
@@ -61,7 +61,7 @@ Finding CheckProgramVersion(const InstalledEtcd& etcd, const StartConditions& co
   if (ahead == 0) return finding;
   const std::string wanted(datadir::TargetName(*needed));
   finding.found += ", but the cluster has version " + wanted;
-  // Members talk only to the next minor version.
+  // Running members accept a peer that is at most one minor version ahead.
   const bool fails = ahead < 0 || (ahead > 1 && !conditions.live_peer_urls.empty());
   finding.severity = fails ? Severity::kError : Severity::kNote;
   if (fails) finding.advice = "install etcd " + wanted + " on this host";
@@ -76,8 +76,8 @@ Result<std::string> FindProgramVersion(const InstalledEtcd& etcd, const Env& env
     return NotUnderstood("cannot determine the etcd version from its settings");
   const Files::Path program = FindProgram(etcd.program.string()).value_or(etcd.program);
   const Result<FileOwner> self = env.files.Owner("/proc/self");
-  // Another user must not choose what runs with the rights of the caller, unless the machine itself
-  // starts this program as root.
+  // Another user must not be able to choose what runs with the caller's privileges, unless the host
+  // already runs this binary as root.
   const bool runs_as_root = !etcd.is_process && etcd.owner && etcd.owner->user == 0;
   for (const Files::Path& path : {program, program.parent_path()}) {
     WARDEN_ASSIGN_OR_RETURN(const FileOwner owner, env.files.Owner(path));
@@ -106,7 +106,7 @@ Findings CheckStart(const InstalledEtcd& etcd, const StartConditions& conditions
              .found = "the settings of the etcd in " + etcd.source + " are unknown"}};
   }
   Findings findings = {CheckConflicts(settings), CheckForceNewCluster(etcd, conditions),
-                       CheckProgramVersion(etcd, conditions, env)};
+                       CheckBinaryVersion(etcd, conditions, env)};
   if (!etcd.systemd_failure.ok()) {
     findings.push_back(
         {.severity = Severity::kNotChecked,

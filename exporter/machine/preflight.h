@@ -1,5 +1,5 @@
-// The checks of a machine that a restore, a replacement and a defragmentation make before their
-// first change. Their previews and `doctor` make the same checks.
+// The host checks that a restore, a member replacement and a defragmentation run before their first
+// change. Dry runs and `doctor` run the same checks.
 #pragma once
 
 #include <cstdint>
@@ -25,27 +25,27 @@ inline constexpr const char* kAddressCheck = "address";
 // Whether CheckStart has a check with this name.
 bool IsStartCheck(std::string_view name);
 
-// The cluster in which the etcd is to start.
+// Describes the cluster in which etcd is about to start.
 struct StartConditions {
   std::string version;                       // of the cluster or the data; empty: unknown
   std::vector<std::string> other_peer_urls;  // empty: the member is alone
-  std::vector<std::string> live_peer_urls;   // those of them at which a member works now
+  std::vector<std::string> live_peer_urls;   // the subset whose members are working now
 };
 
-// The version of the program or image that the settings name, such as "3.5.21".
+// The version of the binary or image that the settings specify, such as "3.5.21".
 Result<std::string> FindProgramVersion(const InstalledEtcd& etcd, const Env& env);
 
 // Checks whether etcd would start with its settings, and whether the other members would reach it.
 // Changes nothing. A check without evidence has the severity kNotChecked.
 Findings CheckStart(const InstalledEtcd& etcd, const StartConditions& conditions, const Env& env);
 
-// Checks the disk of the directory, or of its nearest parent that exists. kResourceExhausted says
-// how much is needed. Otherwise the text has the free and the needed space.
+// Checks the free space in `directory`, or in its nearest existing parent. Both the returned text
+// and the kResourceExhausted error give the free and the required space.
 Result<std::string> CheckRoom(Files& files, const Files::Path& directory, std::uint64_t needed);
 // The directory itself, or else its nearest parent that exists.
 Files::Path NearestDirectory(Files& files, Files::Path directory);
 
-// Returns both failures as one, in their order. Either can be a success.
+// Combines two errors, in order. Either argument can be OK.
 Status JoinErrors(const Status& first, const Status& next);
 
 // Reports one line for each finding. Fails with all errors whose checks are not ignored.

@@ -19,7 +19,7 @@ FileIdentity IdentityOfFile(Files& files, const Files::Path& path) {
   return state.ok() ? FileIdentity({state->device, state->inode}) : std::nullopt;
 }
 
-// Each word in these files ends with a zero byte.
+// These files contain NUL-terminated strings.
 Result<std::vector<std::string>> ReadProcessWords(const SettingsFiles& files,
                                                   const Files::Path& path) {
   WARDEN_ASSIGN_OR_RETURN(const std::string text, files.Read(path));
@@ -40,8 +40,8 @@ Files::Path FindOpenDatabase(const SettingsFiles& files, const Files::Path& proc
   return {};
 }
 
-// The configuration file can have changed since the start, and a container has other paths. So the
-// open database decides.
+// The configuration file may have changed since startup, and a container has different paths, so
+// the open database identifies the data directory.
 Files::Path FindUsedDirectory(const SettingsFiles& files, const Files::Path& process,
                               const Files::Path& named) {
   const Files::Path descriptor = FindOpenDatabase(files, process);
@@ -76,7 +76,7 @@ Result<EtcdProcess> DescribeProcess(const SettingsFiles& files, const Files::Pat
   etcd.data_dir = FindUsedDirectory(files, process, etcd.data_dir);
   etcd.source = "process " + process.filename().string();
   etcd.owner = owner;
-  etcd.program.clear();  // every user can start a process, so its program is never run
+  etcd.program.clear();  // any user can start a process, so never execute its binary
   etcd.settings_files.clear();
   etcd.is_process = true;
   const bool is_ours = owner.user == 0 || (self.ok() && self->user == owner.user);

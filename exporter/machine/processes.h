@@ -1,4 +1,4 @@
-// Finds the running etcds in /proc, which shows their real flags, variables and open files.
+// Finds running etcd processes in /proc, which shows their actual flags, variables and open files.
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@ struct EtcdProcess {
   std::string unit;    // the service whose control group has the process; can be empty
 };
 
-// The directories in /proc of the processes that call themselves etcd.
+// The /proc directories of the processes named etcd.
 Result<std::vector<Files::Path>> ListEtcdProcesses(const SettingsFiles& files);
 
 // Leaves out processes whose settings cannot be read.

@@ -11,7 +11,7 @@
 namespace warden::machine {
 namespace {
 
-// Flags count more than the configuration files, and later files more than earlier ones.
+// Flags override the configuration files, and later files override earlier ones.
 Result<ProgramFlags> ReadRancherSettings(const SettingsFiles& files, const Launch& launch) {
   ProgramFlags flags = ReadFlags(launch.command);
   if (flags.contains("d")) flags["data-dir"] = flags["d"];
@@ -36,8 +36,8 @@ Result<ProgramFlags> ReadRancherSettings(const SettingsFiles& files, const Launc
   return flags;
 }
 
-// The server writes this file at each start. Older servers that have joined a cluster name their
-// peer URL only in the list of members.
+// The server writes etcd's configuration file at each start. After joining a cluster, older servers
+// have their peer URL only in `initial-cluster`.
 void AddAddresses(const SettingsFiles& files, InstalledEtcd& etcd) {
   const Result<InstalledEtcd> written = DescribeLaunch(
       files, {.command = {"etcd", "--config-file=" + (etcd.data_dir / "config").string()}});
@@ -64,7 +64,7 @@ std::optional<Result<InstalledEtcd>> DescribeRancher(const SettingsFiles& files,
   if (!flags.ok()) return flags.error();
   InstalledEtcd etcd;
   etcd.data_dir = datadir::Shortest(launch.directory / flags->at("data-dir") / "server/db/etcd");
-  // K3s with SQLite also creates the directory of etcd, but leaves it without a member.
+  // K3s with SQLite also creates etcd's directory, but no `member` directory in it.
   const auto exists = [&](const Files::Path& path) { return MayExist(files.files(), path); };
   const bool has_data =
       exists(etcd.data_dir / "member") ||

@@ -11,7 +11,7 @@ namespace warden::machine {
 
 bool IsRancherServer(const Launch& launch);
 
-// nullopt: this K3s has another database. K3s only has an etcd if its settings or its data say so.
+// Returns nullopt if K3s uses another datastore, judging by its settings and its data.
 std::optional<Result<InstalledEtcd>> DescribeRancher(const SettingsFiles& files,
                                                      const Launch& launch);
 

@@ -1,4 +1,4 @@
-// systemd's own reason for ending an etcd or for failing to run it. etcd logs no error then.
+// Finds out why systemd killed etcd or failed to run it. etcd logs no error in these cases.
 #pragma once
 
 #include <cstdint>
@@ -15,8 +15,8 @@ struct ServiceExit {
   enum class Reason : std::uint8_t { kNotExecuted, kStartTimeout, kOutOfMemory };
 
   Reason reason = Reason::kNotExecuted;
-  std::string message = {};  // in the words of systemd
-  Setting limit = {};        // the present TimeoutStartSec or MemoryMax
+  std::string message = {};  // as systemd logged it
+  Setting limit = {};        // the current TimeoutStartSec or MemoryMax
 
   void ListFields(RecordFields& fields);
 };
@@ -25,7 +25,7 @@ struct ServiceExit {
 // Pure.
 std::optional<ServiceExit> FindServiceExit(const std::vector<std::string>& journal);
 
-// Also asks systemd, which responds to users who cannot read the journal.
+// Also queries systemd, which works for users who cannot read the journal.
 std::optional<ServiceExit> ReadServiceExit(Files& files, const InstalledEtcd& etcd,
                                            const EtcdLog& log);
 

@@ -1,4 +1,4 @@
-// Finds the systemd services that start an etcd: directly, in a container, or by a distribution.
+// Finds the systemd services that start etcd: directly, in a container or through a distribution.
 #pragma once
 
 #include <vector>

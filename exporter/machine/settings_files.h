@@ -1,5 +1,5 @@
-// Reads the files that hold the settings of a machine. A file that cannot be read is a failure, and
-// never an empty text, because missing settings would look like the defaults.
+// Reads a host's configuration files. An unreadable file is an error and never an empty text,
+// because missing settings would look like the defaults.
 #pragma once
 
 #include <map>
@@ -12,7 +12,7 @@
 
 namespace warden::machine {
 
-// Texts that take the place of files, so that an edit can be tried without writing it.
+// In-memory overrides of file contents, so that an edit can be tested without writing it.
 using EditedTexts = std::map<Files::Path, std::string>;
 
 class SettingsFiles {
@@ -26,9 +26,9 @@ class SettingsFiles {
   // The sorted names that end with `suffix`. A missing directory has none.
   Result<std::vector<std::string>> List(const Files::Path& directory,
                                         std::string_view suffix = "") const;
-  // The sorted paths that match the wildcards of a shell. A part without wildcards always matches.
+  // Expands a shell glob, in sorted order. Components without wildcards need not exist.
   Result<std::vector<Files::Path>> Match(const Files::Path& pattern) const;
-  // The text of a program that begins with "#!"; empty for other programs and unreadable files.
+  // Returns the text of a file that begins with "#!", or "" for binaries and unreadable files.
   std::string ReadScript(const Files::Path& program) const;
 
  private:
@@ -41,7 +41,7 @@ inline bool MayExist(Files& files, const Files::Path& path) {
   return Exists(files, path).IgnoreError("reading it reports the error").value_or(true);
 }
 
-// The failure for settings that were not understood completely.
+// The error for settings that could not be interpreted completely.
 inline Status NotUnderstood(std::string reason, Remedy remedy = {}) {
   return {Code::kUnknown, std::move(reason), std::move(remedy)};
 }

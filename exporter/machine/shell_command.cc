@@ -14,10 +14,10 @@
 namespace warden::machine {
 namespace {
 
-constexpr std::array<std::string_view, 8> kWithoutEffect = {"mkdir", "chown",  "chmod", "sleep",
-                                                            "echo",  "ulimit", "umask", "set"};
+constexpr std::array<std::string_view, 8> kHarmlessCommands = {"mkdir", "chown",  "chmod", "sleep",
+                                                               "echo",  "ulimit", "umask", "set"};
 
-// Takes the words of one command after the other from a script.
+// Splits a script into words, one command at a time.
 class ShellReader {
  public:
   // `shell` outlives the reader. Each command sees the variables that it has at that time.
@@ -91,7 +91,7 @@ class ShellReader {
   }
 
   Status TakeVariable(bool is_quoted) {
-    // The packages of Red Hat count the processors in this way.
+    // Red Hat's packages set GOMAXPROCS=$(nproc), which does not affect the settings.
     if (word_ == "GOMAXPROCS=" && Skip("(nproc)")) return {};
     if (rest_.starts_with('(')) return NotUnderstood("a shell command runs another command");
     const bool is_braced = Skip("{");
@@ -123,9 +123,9 @@ class ShellReader {
   bool is_file_next_ = false;  // the next word is the target of a redirection
 };
 
-// Applies a command before the last to the shell.
+// Applies the effect of a command that precedes the last one to the shell's state.
 Status ApplyCommand(const std::vector<std::string>& words, Launch& shell) {
-  if (words.empty() || std::ranges::count(kWithoutEffect, words.front()) > 0) return {};
+  if (words.empty() || std::ranges::count(kHarmlessCommands, words.front()) > 0) return {};
   if (words.size() == 2 && words.front() == "cd") {
     shell.directory /= words.back();
     return {};
@@ -133,7 +133,7 @@ Status ApplyCommand(const std::vector<std::string>& words, Launch& shell) {
   const auto assign = [&](const std::string& word) { return Assign(word, shell.environment); };
   if (words.front() == "export" && std::all_of(words.begin() + 1, words.end(), assign)) return {};
   const bool reads_file = words.front() == "." || words.front() == "source";
-  // An assignment can have a secret, so the message has only its name.
+  // An assignment can contain a secret, so the message includes only the variable's name.
   return NotUnderstood(reads_file ? "a shell reads the settings from " + words.back()
                                   : "a shell first runs " +
                                         words.front().substr(0, words.front().find('=')));

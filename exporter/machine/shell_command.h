@@ -1,4 +1,4 @@
-// Reads the script of `sh -c`, as far as its effect is certain without running it.
+// Interprets the script of `sh -c`, as far as its effect is certain without running it.
 #pragma once
 
 #include <string_view>
@@ -8,9 +8,9 @@
 
 namespace warden::machine {
 
-// Returns the last command of the script, which `shell` runs. The script can have quotes, variables
-// and redirections, and before its last command `cd`, `export` and commands that set nothing, such
-// as `mkdir`. Fails for everything else.
+// Returns the last command of the script that `shell` runs. Supports quotes, variables and
+// redirections. Earlier commands must be `cd`, `export`, or ones that cannot affect etcd's
+// settings, such as `mkdir`. Fails for anything else.
 Result<Launch> ReadShellCommand(std::string_view script, Launch shell);
 
 }  // namespace warden::machine

@@ -60,7 +60,7 @@ EndCause ClassifyEnd(std::string_view message);
 // Whether the cause is known to be in the host or the settings, which etcd-warden does not fix.
 bool NeedsOperator(EndCause cause);
 
-// The advice of the table, and the commands that need the member's name, if it is not empty.
+// Returns the table's advice, plus any commands that need the member's name if it is given.
 Remedy AdviseOnEnd(EndCause cause, const std::string& member);
 
 }  // namespace warden::machine

@@ -43,7 +43,7 @@ Status ReadSmallBuckets(Files& files, const Files::Path& data_dir, StoredMember&
   return keys.ForEach(stop_at_first, {});
 }
 
-// adapter: etcd logs its data directory when it starts, and from 3.5 on also when it stops.
+// adapter: etcd logs its data directory at startup, and since 3.5 also at shutdown.
 std::set<Files::Path> ListLoggedDataDirs(const EtcdLog& log) {
   std::set<Files::Path> directories;
   for (const std::string_view line : log.lines) {

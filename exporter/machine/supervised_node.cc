@@ -46,12 +46,12 @@ class SupervisedNode final : public MemberNode {
   }
   Status Start() override {
     context_.env.progress.Step("start " + etcd_.source);
-    WARDEN_RETURN_IF_ERROR(CorrectFilesOfScripts());
+    WARDEN_RETURN_IF_ERROR(FixBitnamiStateFiles());
     return Execute(Control::kStart);
   }
   Status Reinstate(bool was_running) override {
     if (was_running) return Start();
-    WARDEN_RETURN_IF_ERROR(CorrectFilesOfScripts());
+    WARDEN_RETURN_IF_ERROR(FixBitnamiStateFiles());
     return Execute(Control::kRelease);
   }
 
@@ -65,10 +65,10 @@ class SupervisedNode final : public MemberNode {
               etcd_.source + " was started in the meantime and holds another member's data",
               Remedy("remove the learner with ", {"member remove", {FormatId(ids.member_id)}})};
     }
-    // Without the directory snap, a start script of Bitnami deletes the log.
+    // Bitnami's start script deletes the WAL if the snap directory is missing.
     WARDEN_RETURN_IF_ERROR(context_.env.files.MakeDirectories(etcd_.data_dir / "member/snap"));
-    WARDEN_RETURN_IF_ERROR(context_.env.files.MakeDirectories(LogDirectory()));
-    return WriteAtomically(context_.env.files, LogDirectory() / datadir::kWalFileName,
+    WARDEN_RETURN_IF_ERROR(context_.env.files.MakeDirectories(WalDirectory()));
+    return WriteAtomically(context_.env.files, WalDirectory() / datadir::kWalFileName,
                            datadir::EmptyWalBytes(ids));
   }
 
@@ -79,14 +79,14 @@ class SupervisedNode final : public MemberNode {
  private:
   const WorkloadEtcd& workload() const { return etcd_.supervisor->workload(); }
   Status Execute(Control control) const { return etcd_.supervisor->Execute(control).status(); }
-  Files::Path LogDirectory() const { return etcd_.wal_dir.value_or(etcd_.data_dir / "member/wal"); }
+  Files::Path WalDirectory() const { return etcd_.wal_dir.value_or(etcd_.data_dir / "member/wal"); }
 
-  // The ids with which etcd would start. kNotFound: there is no WAL with a valid header.
+  // Returns the IDs that etcd would start with, or kNotFound if no WAL has a valid header.
   Result<datadir::WalIds> ReadIdentity() const {
-    WARDEN_ASSIGN_OR_RETURN(const auto entries, context_.env.files.List(LogDirectory()));
+    WARDEN_ASSIGN_OR_RETURN(const auto entries, context_.env.files.List(WalDirectory()));
     const auto log = std::ranges::find_if(entries, datadir::IsWalFile, &DirectoryEntry::name);
     if (log == entries.end()) return Status(Code::kNotFound, "no WAL");
-    WARDEN_ASSIGN_OR_RETURN(const auto file, context_.env.files.Open(LogDirectory() / log->name));
+    WARDEN_ASSIGN_OR_RETURN(const auto file, context_.env.files.Open(WalDirectory() / log->name));
     std::string head(datadir::kWalHeadBytes, '\0');
     WARDEN_RETURN_IF_ERROR(file->ReadAt(0, std::as_writable_bytes(std::span(head))).status());
     const Result<datadir::WalIds> ids = datadir::ReadWalIds(head);
@@ -94,8 +94,8 @@ class SupervisedNode final : public MemberNode {
   }
 
   // The start scripts of Bitnami's charts up to version 10 trust two files next to the data. They
-  // fail with an old member_id, and delete the data if the log of their hook reports a removal.
-  Status CorrectFilesOfScripts() const {
+  // fail with an outdated member_id, and delete the data if member_removal.log reports a removal.
+  Status FixBitnamiStateFiles() const {
     WARDEN_ASSIGN_OR_RETURN(const auto ids, IfPresent(ReadIdentity()));
     if (!ids) return {};
     Files& files = context_.env.files;
@@ -106,7 +106,7 @@ class SupervisedNode final : public MemberNode {
     WARDEN_ASSIGN_OR_RETURN(const bool has_file, Exists(files, id_file));
     WARDEN_ASSIGN_OR_RETURN(const bool had_file, HasOldIdFile());
     if (!has_file && !had_file) return {};
-    // With this file, the script would update the member, which can give a learner a vote.
+    // With this file, the script would update the member, which can promote a learner.
     WARDEN_ASSIGN_OR_RETURN(const bool is_voter,
                             Exists(files, datadir::DatabaseIn(etcd_.data_dir)));
     if (!is_voter) return has_file ? files.Remove(id_file) : Status();

@@ -1,5 +1,6 @@
-// The node of an etcd in a pod or container. This program runs in a helper that shares its volumes,
-// and the operator's machine stops and starts the etcd. The settings of etcd are never changed.
+// A MemberNode for an etcd in a pod or container. This binary runs in a helper container that
+// shares etcd's volumes, while the operator's host stops and starts etcd. etcd's settings are never
+// changed.
 #pragma once
 
 #include <cstdint>
@@ -13,12 +14,12 @@
 namespace warden::machine {
 
 enum class Control : std::uint8_t {
-  kReadLog,    // returns the end of the log of etcd
+  kReadLog,    // returns the tail of etcd's log
   kHasEnded,   // returns the state of a container that has exited; empty: running or unknown
   kCheckStop,  // checks that a stop is allowed and does no harm
   kStop,
   kStart,
-  kRelease,  // takes back what kStop has changed, and starts etcd only if this cannot be avoided
+  kRelease,  // reverts the changes of kStop, and starts etcd only if this cannot be avoided
 };
 std::string_view ControlName(Control control);
 
@@ -27,11 +28,11 @@ class Supervisor {
  public:
   virtual ~Supervisor() = default;
   virtual const WorkloadEtcd& workload() const = 0;
-  // Each control can be repeated, and has taken effect when the call returns.
+  // Each operation is idempotent, and has taken effect when the call returns.
   virtual Result<std::string> Execute(Control control) = 0;
 };
 
-// `etcd` has a supervisor.
+// Requires `etcd.supervisor` to be set.
 std::unique_ptr<MemberNode> MakeSupervisedNode(const InstalledEtcd& etcd,
                                                const NodeContext& context);
 

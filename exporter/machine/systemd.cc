@@ -16,19 +16,19 @@ constexpr Seconds kShowTimeout{20};
 constexpr std::size_t kOutputBytesMax = std::size_t{16} << 20;
 
 // Takes the words from "{ path=/usr/bin/etcd ; argv[]=/usr/bin/etcd $ARGS ; ignore_errors=no }".
-std::string ShownCommand(std::string_view value) {
+std::string ParseShownExecStart(std::string_view value) {
   constexpr std::string_view kWords = " ; argv[]=";
   value = value.substr(0, value.rfind(" ; ignore_errors="));
   const std::size_t begin = value.find(kWords);
   return begin == std::string_view::npos ? "" : std::string(value.substr(begin + kWords.size()));
 }
 
-void SetShown(std::string_view key, std::string_view value, LoadedUnit& unit) {
+void ApplyShownProperty(std::string_view key, std::string_view value, LoadedUnit& unit) {
   if (key == "Id") unit.name = value;
   if (key == "NeedDaemonReload") unit.needs_reload = value == "yes";
   if (key == "User") unit.user = value;
   if (key == "Group") unit.group = value;
-  if (key == "ExecStart") unit.command = ShownCommand(value);
+  if (key == "ExecStart") unit.command = ParseShownExecStart(value);
   if (value.empty()) return;
   if (key == "FragmentPath") unit.files.emplace(unit.files.begin(), value);
   if (key == "WorkingDirectory") unit.working_directory = value.substr(value[0] == '!' ? 1 : 0);
@@ -57,7 +57,7 @@ std::vector<LoadedUnit> ParseShownUnits(std::string_view shown, std::string_view
   for (const std::string_view line : lines) {
     const std::size_t equals = line.find('=');
     if (equals != std::string_view::npos) {
-      SetShown(line.substr(0, equals), line.substr(equals + 1), unit);
+      ApplyShownProperty(line.substr(0, equals), line.substr(equals + 1), unit);
       is_loaded = is_loaded || line == "LoadState=loaded";
     }
     if (!line.empty()) continue;

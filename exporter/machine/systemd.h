@@ -1,4 +1,4 @@
-// Asks a running systemd for its services, and controls them.
+// Queries a running systemd for its services, and runs commands such as systemctl.
 #pragma once
 
 #include <functional>
@@ -14,10 +14,10 @@
 
 namespace warden::machine {
 
-// The effective settings of a service. systemd has replaced the specifiers in them.
+// The effective settings of a service, with all specifiers expanded.
 struct LoadedUnit {
   std::string name;
-  std::vector<Files::Path> files;  // the unit and its drop-ins, in the order in which they count
+  std::vector<Files::Path> files;  // the unit and its drop-ins, in the order in which they apply
   bool needs_reload = false;       // a file has changed since systemd has read it
   std::string user;
   std::string group;
@@ -36,7 +36,7 @@ Result<std::vector<LoadedUnit>> AskSystemd(const std::vector<std::string>& names
 // that are masked or missing.
 std::vector<LoadedUnit> ParseShownUnits(std::string_view shown, std::string_view environment);
 
-// Runs a program such as systemctl, and returns its standard output. Fails unless it exits with 0.
+// Runs a command such as systemctl, and returns its standard output. Fails unless it exits with 0.
 Result<std::string> ReadOutput(std::vector<std::string> argv, Seconds timeout,
                                const std::stop_token& stop = {}, std::string_view input = {});
 

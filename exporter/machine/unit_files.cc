@@ -10,7 +10,7 @@
 namespace warden::machine {
 namespace {
 
-// The first directory that has a file counts.
+// In order of precedence, highest first.
 constexpr std::array<std::string_view, 11> kUnitDirectories = {
     "/etc/systemd/system.control",  "/run/systemd/system.control",   "/run/systemd/transient",
     "/run/systemd/generator.early", "/etc/systemd/system",           "/run/systemd/system",
@@ -20,7 +20,7 @@ constexpr std::string_view kService = ".service";
 
 struct UnitTree {
   std::map<std::string, Files::Path> units;
-  std::vector<Files::Path> drop_in_directories;  // the strongest first
+  std::vector<Files::Path> drop_in_directories;  // highest precedence first
   std::set<std::string> instances;
 };
 
@@ -42,8 +42,8 @@ Result<UnitTree> ListUnitTree(const SettingsFiles& files) {
   return tree;
 }
 
-// The directories with drop-ins for "a-b@c.service" are named after it, after "a-b@.service", after
-// "a-.service" and after "service". The more specific name counts more.
+// Drop-ins for "a-b@c.service" are in directories named after the unit, "a-b@.service",
+// "a-.service" and "service". More specific names take precedence.
 Result<std::vector<Files::Path>> AddDropIns(const SettingsFiles& files, const UnitTree& tree,
                                             const std::string& unit, const Files::Path& file) {
   std::vector<std::string> names = {unit, TemplateOf(unit)};

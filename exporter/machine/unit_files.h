@@ -1,5 +1,5 @@
-// Finds the services of a machine and their files by the rules of systemd.unit(5). This also works
-// in a rescue system, where no systemd knows them.
+// Finds a host's services and their files by the rules of systemd.unit(5). This also works in a
+// rescue system, where no running systemd has loaded them.
 #pragma once
 
 #include <map>
@@ -11,9 +11,8 @@
 
 namespace warden::machine {
 
-// The unit's file and its drop-ins for each service, by its name. A template such as
-// "etcd@.service" is listed, and so is each of its instances that is enabled or has a drop-in.
-// Aliases are left out.
+// Maps each service name to its unit file and drop-ins. Includes templates such as "etcd@.service",
+// and their instances that are enabled or have a drop-in. Omits aliases.
 using UnitFiles = std::map<std::string, Result<std::vector<Files::Path>>>;
 Result<UnitFiles> FindUnitFiles(const SettingsFiles& files);
 

@@ -17,7 +17,8 @@ bool EndsWithEscape(std::string_view line) {
   return (line.size() - (before == std::string_view::npos ? 0 : before + 1)) % 2 == 1;
 }
 
-// `unescape` gives the text for the character after a backslash; its argument is the open quote.
+// `unescape` receives the character after a backslash and the open quote, and returns the
+// replacement. The second result is false if a quote is unterminated.
 template <typename Unescape>
 std::pair<std::vector<std::string>, bool> SplitQuoted(std::string_view text, Unescape unescape) {
   std::vector<std::string> words;
@@ -42,7 +43,7 @@ std::pair<std::vector<std::string>, bool> SplitQuoted(std::string_view text, Une
   return {words, quote == '\0'};
 }
 
-// Takes a quoted part of a value from the text, which begins behind the opening quote.
+// Consumes a quoted part of a value. `text` begins after the opening quote.
 std::string TakeQuoted(std::string_view& text, char quote) {
   std::string value;
   while (!text.empty()) {
@@ -60,7 +61,7 @@ std::string TakeQuoted(std::string_view& text, char quote) {
   return value;
 }
 
-// Takes a value of an environment file from the text. Quotes count only before other characters.
+// Consumes one value of an environment file. Quotes are special only at the start of the value.
 std::string TakeValue(std::string_view& text) {
   std::string value;
   while (true) {
@@ -70,7 +71,7 @@ std::string TakeValue(std::string_view& text) {
     text.remove_prefix(1);
     value += TakeQuoted(text, quote);
   }
-  std::size_t kept = value.size();  // blanks at the end do not count
+  std::size_t kept = value.size();  // trailing whitespace is dropped
   while (!text.empty() && text.front() != '\n' && text.front() != '\r') {
     const bool is_escaped = text.front() == '\\' && text.size() > 1;
     const char c = text[is_escaped ? 1 : 0];

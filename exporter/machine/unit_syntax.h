@@ -17,8 +17,8 @@ namespace warden::machine {
 std::vector<std::pair<std::string, std::string>> ReadSection(std::string_view text,
                                                              std::string_view section);
 
-// Splits a value at blanks, and removes quotes and escapes. Fails for a quote that does not end,
-// and for numeric escapes.
+// Splits a value at whitespace, and removes quotes and escapes. Fails on an unterminated quote or a
+// numeric escape.
 Result<std::vector<std::string>> SplitUnitWords(std::string_view text);
 
 // Splits a text at blanks, except in quotes and after a backslash, as a shell does.
@@ -29,7 +29,7 @@ using Specifiers = std::map<char, std::string>;
 // `machine_id` can be empty.
 Specifiers MakeSpecifiers(std::string_view unit, std::string_view host,
                           std::string_view machine_id);
-// Fails for a specifier that has no value here.
+// Fails if the text uses a specifier that is not in `specifiers`.
 Result<std::string> ReplaceSpecifiers(std::string_view text, const Specifiers& specifiers);
 
 // Adds the variables of an environment file.

@@ -17,7 +17,7 @@ namespace {
 constexpr const char* kBitnamiData = "/bitnami/etcd/data";
 constexpr const char* kBitnamiSettings = "/opt/bitnami/etcd/conf/etcd.yaml";
 
-// As the kubelet does it: "$$" is a dollar sign, and an unknown variable stays as it is.
+// Follows the kubelet's rules: "$$" is a dollar sign, and unknown variables stay unexpanded.
 std::string ExpandVariables(std::string_view word, const ProgramFlags& environment) {
   std::string expanded;
   while (!word.empty()) {
@@ -80,8 +80,9 @@ Result<Launch> FindEtcdLaunch(Files& files, const WorkloadEtcd& workload,
                        ", whose effect on etcd's settings is unknown");
 }
 
-// The other container of the pod runs etcd as an idle gateway. Only the same user can open it.
-Result<Files::Path> FindEtcdOfPod(Files& files) {
+// The helper pod's second container runs etcd as an idle gateway, which exposes the binary in
+// /proc. Only the same user can open it.
+Result<Files::Path> FindEtcdBinaryInPod(Files& files) {
   const EditedTexts none;
   WARDEN_ASSIGN_OR_RETURN(const auto processes, ListEtcdProcesses({files, none}));
   for (const Files::Path& process : processes) {
@@ -166,7 +167,7 @@ Result<InstalledEtcd> DescribeFromHelper(Files& files, WorkloadEtcd workload) {
         kNoVolume);
   }
   if (workload.is_pod) {
-    WARDEN_ASSIGN_OR_RETURN(etcd.program, FindEtcdOfPod(files));
+    WARDEN_ASSIGN_OR_RETURN(etcd.program, FindEtcdBinaryInPod(files));
   }
   etcd.client_urls = {FindOwnClientUrl(etcd, workload.address)};
   etcd.listen_client_urls.clear();

@@ -15,12 +15,12 @@ inline constexpr ErrorReason kNoVolume{"no_volume"};
 struct WorkloadEtcd {
   std::string source;                                   // "pod/etcd-0", "container/etcd-1"
   std::vector<std::string> command = {};                // empty: the image starts etcd
-  std::map<std::string, std::string> environment = {};  // outranks the variables of the helper
+  std::map<std::string, std::string> environment = {};  // overrides the helper's variables
   // The command can have "$(NAME)", and the helper has a second container that runs etcd's image.
   bool is_pod = false;
   std::vector<Files::Path> volumes = {};  // the mounts that outlive the container
-  std::string address = {};  // "host" or "host:port"; serves if etcd advertises only itself
-  // The commands with which a person does the same.
+  std::string address = {};  // "host" or "host:port"; used if the advertised URL is not reachable
+  // The equivalent commands for an operator to run manually.
   std::string stop_command = {};
   std::string start_command = {};
   std::string log_command = {};
@@ -31,15 +31,16 @@ struct WorkloadEtcd {
 // Whether the scripts of Bitnami's image start this etcd.
 bool HasBitnamiScripts(const ProgramFlags& environment);
 
-// Reads the settings. Fails if a script can give etcd other settings.
+// Derives etcd's settings from the workload. Fails if a start script could change them.
 Result<InstalledEtcd> DescribeWorkloadEtcd(Files& files, const WorkloadEtcd& workload,
                                            const HostPaths& to_host);
 
-// The same within the helper of the etcd, which has its mounts, its variables and its user. The
-// client URL is one that the helper can reach. Fails unless the data is in a volume.
+// Like DescribeWorkloadEtcd, but runs inside the helper container, which has etcd's mounts,
+// environment and user. Returns a client URL that the helper can reach. Fails unless the data is in
+// a volume.
 Result<InstalledEtcd> DescribeFromHelper(Files& files, WorkloadEtcd workload);
 
-// The volume that has the path; empty if none has it.
+// Returns the volume that contains the path, or an empty path.
 Files::Path FindVolume(const WorkloadEtcd& workload, const Files::Path& path);
 
 // The password that Bitnami's scripts give to the user root; empty if there is none.

@@ -35,7 +35,7 @@ class ApiServerTest : public ::testing::Test {
         testing::KeyValue({key, newest_, newest_, 1, value});
   }
   // Returns the findings of this severity, one on each line.
-  std::string Say(Severity severity, const std::string& manifest = "pod.yaml") {
+  std::string FindingsText(Severity severity, const std::string& manifest = "pod.yaml") {
     const testing::MemoryFile file(testing::BoltFile(buckets_, {}).bytes());
     const auto keys = mvcc::KeySpace::Open(file, file.size());
     const auto found = CheckApiServer(ReadApiServer(files_, dir_ / manifest), *keys, newest_, {});
@@ -53,40 +53,42 @@ class ApiServerTest : public ::testing::Test {
   std::int64_t newest_ = 6;
 };
 
-TEST_F(ApiServerTest, NamesTheFilesOfThisMachineOrTheUsualFiles) {
-  ExpectPart(Say(Severity::kNote), (dir_ / "keys.yaml").string());
-  ExpectPart(Say(Severity::kNote, "absent.yaml"), "/etc/kubernetes/pki");
-  EXPECT_EQ(Say(Severity::kWarning) + Say(Severity::kWarning, "absent.yaml"), "");
+TEST_F(ApiServerTest, ReportsThisHostsFilesOrTheDefaultPaths) {
+  ExpectPart(FindingsText(Severity::kNote), (dir_ / "keys.yaml").string());
+  ExpectPart(FindingsText(Severity::kNote, "absent.yaml"), "/etc/kubernetes/pki");
+  EXPECT_EQ(FindingsText(Severity::kWarning) + FindingsText(Severity::kWarning, "absent.yaml"), "");
 }
 
 TEST_F(ApiServerTest, DoesNotTakeABrokenManifestForAnAbsentOne) {
   dir_.Write("broken.yaml", "kind: Other");
-  ExpectPart(Say(Severity::kWarning, "broken.yaml"), "broken.yaml");
+  ExpectPart(FindingsText(Severity::kWarning, "broken.yaml"), "broken.yaml");
 }
 
-TEST_F(ApiServerTest, NeedsOnlyTheKeysOfLivingValues) {
+TEST_F(ApiServerTest, NeedsOnlyTheKeysOfLiveValues) {
   Write("/registry/secrets/shop/db", "k8s:enc:kms:v1:old:sealed");
-  ExpectPart(Say(Severity::kWarning), kubernetes::DescribeMark("k8s:enc:kms:v1:old:"));
+  ExpectPart(FindingsText(Severity::kWarning), kubernetes::DescribeMark("k8s:enc:kms:v1:old:"));
   Write("/registry/secrets/shop/db", "k8s:enc:kms:v1:a:sealed");
-  EXPECT_EQ(Say(Severity::kWarning), "");
-  ExpectPart(Say(Severity::kNote), kubernetes::DescribeMark("k8s:enc:kms:v1:a:"));
+  EXPECT_EQ(FindingsText(Severity::kWarning), "");
+  ExpectPart(FindingsText(Severity::kNote), kubernetes::DescribeMark("k8s:enc:kms:v1:a:"));
 }
 
-TEST_F(ApiServerTest, NamesTheKeysThatItCannotCheck) {
+TEST_F(ApiServerTest, ReportsTheKeysThatItCannotCheck) {
   Write("/registry/secrets/shop/db", "k8s:enc:kms:v1:a:sealed");
-  ExpectPart(Say(Severity::kWarning, "absent.yaml"), kubernetes::DescribeMark("k8s:enc:kms:v1:a:"));
+  ExpectPart(FindingsText(Severity::kWarning, "absent.yaml"),
+             kubernetes::DescribeMark("k8s:enc:kms:v1:a:"));
   dir_.Write("keys.yaml", "kind: Other");
-  EXPECT_TRUE(testing::HasParts(Say(Severity::kWarning), {"keys.yaml", "EncryptionConfiguration"}));
+  EXPECT_TRUE(testing::HasParts(FindingsText(Severity::kWarning),
+                                {"keys.yaml", "EncryptionConfiguration"}));
 }
 
 TEST_F(ApiServerTest, WarnsOfAnotherCertificateAuthority) {
   dir_.Write("ca.crt", "-----BEGIN CERTIFICATE-----\nsecond\n");
-  const std::string foreign = Say(Severity::kWarning);
+  const std::string foreign = FindingsText(Severity::kWarning);
   ExpectPart(foreign, "ca.crt");
   ExpectPart(foreign, "files extract");
   dir_.Write("ca.crt", "");
-  ExpectPart(Say(Severity::kWarning), "ca.crt");
-  EXPECT_NE(Say(Severity::kWarning), foreign);
+  ExpectPart(FindingsText(Severity::kWarning), "ca.crt");
+  EXPECT_NE(FindingsText(Severity::kWarning), foreign);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Why an etcd with sound data is down: a port conflict, or a kubelet that keeps stopping it.
+// Tests two reasons why an etcd with intact data is down: a port conflict and a restart loop.
 #include <gtest/gtest.h>
 
 #include "exporter/base/text.h"

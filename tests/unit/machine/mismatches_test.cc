@@ -58,9 +58,11 @@ class MismatchesTest : public ::testing::Test {
                                {"peer-trusted-ca-file", testing::ReadText(ca.file())}};
   }
 
-  Mismatches Of(std::size_t i) const { return FindMismatches(members_, MachineClock().Now())[i]; }
-  Mismatch OnlyOf(std::size_t i) const {
-    const Mismatches found = Of(i);
+  Mismatches MismatchesOf(std::size_t i) const {
+    return FindMismatches(members_, MachineClock().Now())[i];
+  }
+  Mismatch OnlyMismatchOf(std::size_t i) const {
+    const Mismatches found = MismatchesOf(i);
     EXPECT_EQ(found.size(), 1U);
     return found.empty() ? Mismatch() : found.front();
   }
@@ -71,47 +73,48 @@ class MismatchesTest : public ::testing::Test {
 };
 
 TEST_F(MismatchesTest, MissingFactsAreNoMismatch) {
-  EXPECT_TRUE(Of(0).empty());
+  EXPECT_TRUE(MismatchesOf(0).empty());
   setups_[0] = {};
-  for (std::size_t i = 0; i < members_.size(); ++i) EXPECT_TRUE(Of(i).empty());
+  for (std::size_t i = 0; i < members_.size(); ++i) EXPECT_TRUE(MismatchesOf(i).empty());
 }
 
 TEST_F(MismatchesTest, ANewSchemeIsReportedWithFileSettingAndBothValues) {
   SetPeerUrls(0, "https://10.0.0.1:2380");
-  EXPECT_TRUE(HasParts(OnlyOf(0).problem.message(), {"ETCD_LISTEN_PEER_URLS in /etc/default/etcd",
-                                                     "https://10.0.0.1:2380", UrlOf(0)}));
-  EXPECT_EQ(OnlyOf(0).effect, MismatchEffect::kOutage);
-  EXPECT_FALSE(OnlyOf(0).prevents_new_cluster);  // it would get the advertised URL
+  EXPECT_TRUE(
+      HasParts(OnlyMismatchOf(0).problem.message(),
+               {"ETCD_LISTEN_PEER_URLS in /etc/default/etcd", "https://10.0.0.1:2380", UrlOf(0)}));
+  EXPECT_EQ(OnlyMismatchOf(0).effect, MismatchEffect::kOutage);
+  EXPECT_FALSE(OnlyMismatchOf(0).prevents_new_cluster);  // it would get the advertised URL
 
   Set(0, "initial-advertise-peer-urls", UrlOf(0));
-  EXPECT_TRUE(OnlyOf(0).prevents_new_cluster);
+  EXPECT_TRUE(OnlyMismatchOf(0).prevents_new_cluster);
   members_[0].works = true;
-  EXPECT_EQ(OnlyOf(0).effect, MismatchEffect::kPossible);
+  EXPECT_EQ(OnlyMismatchOf(0).effect, MismatchEffect::kPossible);
 }
 
 TEST_F(MismatchesTest, ForwardedStaleAndMovedUrlsAreNoOutage) {
   Set(0, "listen-peer-urls", "http://0.0.0.0:12380");
-  EXPECT_TRUE(Of(0).empty());
+  EXPECT_TRUE(MismatchesOf(0).empty());
   members_[0].accepts_peers = false;
-  EXPECT_EQ(OnlyOf(0).effect, MismatchEffect::kOutage);
+  EXPECT_EQ(OnlyMismatchOf(0).effect, MismatchEffect::kOutage);
   members_[0].is_running = false;
-  EXPECT_EQ(OnlyOf(0).effect, MismatchEffect::kPossible);
+  EXPECT_EQ(OnlyMismatchOf(0).effect, MismatchEffect::kPossible);
 
   Set(1, "initial-advertise-peer-urls", "http://localhost:2380");
-  EXPECT_TRUE(Of(1).empty());
+  EXPECT_TRUE(MismatchesOf(1).empty());
 
   SetPeerUrls(2, "http://10.0.9.3:2380");
   setups_[2].addresses = {{"10.0.0.3", false}, {"10.0.9.3", true}};
   members_[2].accepts_peers = false;
-  EXPECT_TRUE(Of(2).empty());
+  EXPECT_TRUE(MismatchesOf(2).empty());
 }
 
 TEST_F(MismatchesTest, AMissingAddressIsAnOutageOnlyIfEtcdFailedToBindIt) {
   members_[0].is_running = false;
   setups_[0].addresses["10.0.0.1"] = false;
-  EXPECT_EQ(OnlyOf(0).effect, MismatchEffect::kPossible);
+  EXPECT_EQ(OnlyMismatchOf(0).effect, MismatchEffect::kPossible);
   setups_[0].end = EtcdEnd{EndCause::kAddressMissing, "bind"};
-  EXPECT_EQ(OnlyOf(0).effect, MismatchEffect::kOutage);
+  EXPECT_EQ(OnlyMismatchOf(0).effect, MismatchEffect::kOutage);
 }
 
 TEST_F(MismatchesTest, AnOldErrorIsNotStatedAsAPresentFact) {
@@ -133,16 +136,18 @@ TEST_F(MismatchesTest, AnOldErrorIsNotStatedAsAPresentFact) {
 TEST_F(MismatchesTest, OnlyTheSameAndTheNextMinorVersionFitTheData) {
   for (const int minor : {4, 5, 6, 7}) {
     setups_[0].version = fmt::format("3.{}.1", minor);
-    EXPECT_EQ(HasEffect(Of(0), MismatchEffect::kOutage), minor == 4 || minor == 7) << minor;
+    EXPECT_EQ(HasEffect(MismatchesOf(0), MismatchEffect::kOutage), minor == 4 || minor == 7)
+        << minor;
   }
-  EXPECT_TRUE(HasParts(OnlyOf(0).problem.message(), {"3.7.1", "/usr/bin/etcd", "3.5", "3.6"}));
-  EXPECT_TRUE(OnlyOf(0).prevents_new_cluster);
+  EXPECT_TRUE(
+      HasParts(OnlyMismatchOf(0).problem.message(), {"3.7.1", "/usr/bin/etcd", "3.5", "3.6"}));
+  EXPECT_TRUE(OnlyMismatchOf(0).prevents_new_cluster);
 
   setups_[1].stored.cluster_version = "3.0.0";  // as in a cluster that has just formed
-  EXPECT_TRUE(Of(1).empty());
+  EXPECT_TRUE(MismatchesOf(1).empty());
   setups_[0].version = "3.4.1";
   setups_[0].stored.is_downgrading = true;
-  EXPECT_TRUE(Of(0).empty());
+  EXPECT_TRUE(MismatchesOf(0).empty());
 }
 
 TEST_F(MismatchesTest, AnotherAuthorityIsReportedAtTheOddMemberOnly) {
@@ -150,44 +155,46 @@ TEST_F(MismatchesTest, AnotherAuthorityIsReportedAtTheOddMemberOnly) {
   testing::CertificateAuthority other(directory_, "other");
   for (std::size_t odd = 0; odd < members_.size(); ++odd) {
     for (std::size_t i = 0; i < members_.size(); ++i) UseAuthority(i, i == odd ? other : usual);
-    for (std::size_t i = 0; i < members_.size(); ++i) EXPECT_EQ(Of(i).empty(), i != odd);
-    EXPECT_TRUE(HasParts(OnlyOf(odd).problem.message(),
+    for (std::size_t i = 0; i < members_.size(); ++i) EXPECT_EQ(MismatchesOf(i).empty(), i != odd);
+    EXPECT_TRUE(HasParts(OnlyMismatchOf(odd).problem.message(),
                          {"/pki/peer.crt", "ETCD_PEER_CERT_FILE", "CN=other", "CN=usual"}));
-    EXPECT_TRUE(OnlyOf(odd).prevents_new_cluster);
+    EXPECT_TRUE(OnlyMismatchOf(odd).prevents_new_cluster);
   }
   // During a rotation, all members trust both.
   for (EtcdSetup& setup : setups_) {
     setup.certificates["peer-trusted-ca-file"] =
         testing::ReadText(usual.file()) + testing::ReadText(other.file());
   }
-  EXPECT_TRUE(Of(2).empty());
+  EXPECT_TRUE(MismatchesOf(2).empty());
 }
 
 TEST_F(MismatchesTest, APeerCertificateMustBeCurrentAndValidForClients) {
   testing::CertificateAuthority ca(directory_);
   UseAuthority(0, ca, {.not_after_seconds = -60});
-  EXPECT_TRUE(HasParts(OnlyOf(0).problem.message(), {"/pki/peer.crt", "expired"}));
+  EXPECT_TRUE(HasParts(OnlyMismatchOf(0).problem.message(), {"/pki/peer.crt", "expired"}));
   UseAuthority(0, ca, {.uses = "serverAuth"});
-  EXPECT_TRUE(HasParts(OnlyOf(0).problem.message(), {"clientAuth"}));
+  EXPECT_TRUE(HasParts(OnlyMismatchOf(0).problem.message(), {"clientAuth"}));
   members_[0].has_peers = false;
-  EXPECT_TRUE(Of(0).empty());
+  EXPECT_TRUE(MismatchesOf(0).empty());
 }
 
 TEST_F(MismatchesTest, TheAllowedNamesMustCoverThePeers) {
   testing::CertificateAuthority ca(directory_);
   for (std::size_t i = 0; i < members_.size(); ++i) UseAuthority(i, ca);
   Set(0, "peer-cert-allowed-cn", "other,p");
-  EXPECT_TRUE(Of(0).empty());
+  EXPECT_TRUE(MismatchesOf(0).empty());
   Set(0, "peer-cert-allowed-cn", "other");
-  EXPECT_TRUE(HasParts(OnlyOf(0).problem.message(), {"ALLOWED_CN", "other", "m2, m3", "\"p\""}));
+  EXPECT_TRUE(
+      HasParts(OnlyMismatchOf(0).problem.message(), {"ALLOWED_CN", "other", "m2, m3", "\"p\""}));
 }
 
 TEST_F(MismatchesTest, AnInitialClusterIsComparedOnlyWithHostsOfAnotherCluster) {
   Set(0, "initial-cluster", "m1=" + UrlOf(0) + ",m2=" + UrlOf(1) + ",retired=http://10.0.0.9:2380");
   setups_[0].stored.members.resize(1);
-  EXPECT_TRUE(Of(0).empty());
+  EXPECT_TRUE(MismatchesOf(0).empty());
   setups_[1].stored.cluster_id = 0xB;
-  EXPECT_TRUE(HasParts(OnlyOf(0).problem.message(), {"ETCD_INITIAL_CLUSTER", "m2", "only m1"}));
+  EXPECT_TRUE(
+      HasParts(OnlyMismatchOf(0).problem.message(), {"ETCD_INITIAL_CLUSTER", "m2", "only m1"}));
 }
 
 TEST_F(MismatchesTest, SystemdsReasonLastsUntilEtcdIsReady) {
@@ -198,10 +205,11 @@ TEST_F(MismatchesTest, SystemdsReasonLastsUntilEtcdIsReady) {
   ServiceExit exit = FindServiceExit(journal).value();
   exit.limit = {"TimeoutStartSec", "5", "/etc/systemd/system/etcd.service"};
   setups_[0].service_exit = exit;
-  EXPECT_EQ(OnlyOf(0).effect, MismatchEffect::kLastExit);
-  EXPECT_TRUE(HasParts(OnlyOf(0).problem.message(), {"timed out", "raise TimeoutStartSec"}));
+  EXPECT_EQ(OnlyMismatchOf(0).effect, MismatchEffect::kLastExit);
+  EXPECT_TRUE(
+      HasParts(OnlyMismatchOf(0).problem.message(), {"timed out", "raise TimeoutStartSec"}));
   SetPeerUrls(0, "https://10.0.0.1:2380");  // the timeout is then a symptom
-  EXPECT_EQ(OnlyOf(0).effect, MismatchEffect::kOutage);
+  EXPECT_EQ(OnlyMismatchOf(0).effect, MismatchEffect::kOutage);
 
   journal.emplace_back(R"({"level":"info","msg":"ready to serve client requests"})");
   EXPECT_FALSE(FindServiceExit(journal));
@@ -221,7 +229,7 @@ TEST_F(MismatchesTest, OnlyRecentErrorsAreQuotedAndEachOnce) {
   EXPECT_TRUE(HasParts(DescribeUnknownCause(setups_[0]), {"unknown", "peer 2b", "timed out"}));
 }
 
-TEST_F(MismatchesTest, TheFactsHaveTheOverridingFileAndNoPrivateKey) {
+TEST_F(MismatchesTest, SetupRecordsTheOverridingFileAndNoPrivateKey) {
   testing::CertificateAuthority ca(directory_);
   const testing::CertificateFiles pair = ca.Issue("peer");
   const auto both =

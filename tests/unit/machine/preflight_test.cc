@@ -1,4 +1,4 @@
-// The checks before a repair must name each setting with which etcd would not start or not join.
+// The preflight checks must report each setting that would keep etcd from starting or joining.
 #include "exporter/machine/preflight.h"
 
 #include <gtest/gtest.h>
@@ -66,14 +66,14 @@ TEST_F(StartChecks, RefuseAddressesThatOtherMembersCannotReach) {
 
 TEST_F(StartChecks, RefuseAPeerCertificateThatOtherMembersWouldRefuse) {
   testing::CertificateAuthority authority(directory_, "ca");
-  testing::CertificateAuthority stranger(directory_, "stranger");
+  testing::CertificateAuthority untrusted_ca(directory_, "stranger");
   etcd_.peer_urls = {"https://127.0.0.1:2380"};
   etcd_.peer_ca_file = authority.file();
   etcd_.peer_cert_file = authority.Issue("good").cert;
   EXPECT_EQ(Errors(), "");
   for (const auto& file : {authority.Issue("expired", {.not_after_seconds = -60}).cert,
                            authority.Issue("moved", {.names = "IP:192.0.2.1"}).cert,
-                           stranger.Issue("foreign").cert, directory_.path() / "missing"}) {
+                           untrusted_ca.Issue("foreign").cert, directory_.path() / "missing"}) {
     etcd_.peer_cert_file = file;
     EXPECT_EQ(Errors(), "peer-certificate") << file;
   }
@@ -91,7 +91,7 @@ TEST_F(StartChecks, FailUnlessTheirErrorsAreIgnored) {
   EXPECT_TRUE(ReportPreflight(findings, {"space"}, progress).ok());
 }
 
-TEST_F(StartChecks, AreFollowedByTheLogOfAPod) {
+TEST_F(StartChecks, ReadPodLogFindsTheKubeletsLogFile) {
   const Files::Path logs = directory_.path() / "kube-system_etcd-cp-1_0a1b" / "etcd";
   ASSERT_TRUE(files_.MakeDirectories(logs).ok());
   ASSERT_TRUE(

@@ -1,5 +1,5 @@
-// Settings that were not understood completely must be unknown. tests/deploy/settings_test.py lets
-// a real systemd judge the forms of units.
+// Settings that cannot be interpreted completely must be reported as unknown.
+// tests/deploy/settings_test.py compares the unit parser with a real systemd.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -68,7 +68,7 @@ TEST_F(UnitForms, AreUnknownUnlessEveryPartIsUnderstood) {
   }
 }
 
-TEST_F(UnitForms, NameTheirDataDirectory) {
+TEST_F(UnitForms, ResolveToTheirDataDirectory) {
   Write("/conf.d/1.conf", "ETCD_DATA_DIR=/early\n");
   Write("/conf.d/2.conf", "ETCD_DATA_DIR=\"/srv/\\\ndata\"\n");
   Write("/srv/etcd.yml", "data-dir: data\n");
@@ -101,7 +101,7 @@ TEST_F(UnitForms, OfATemplateNeedAnInstance) {
   EXPECT_EQ(found[0].data_dir, "/srv/a");
 }
 
-TEST_F(UnitForms, YieldToWhatSystemdShows) {
+TEST_F(UnitForms, AreOverriddenBySystemctlShow) {
   std::string changes = "no";
   options_.ask_systemd = [&](const std::vector<std::string>& /*names*/) {
     return ParseShownUnits(
@@ -135,7 +135,7 @@ TEST_F(UnitForms, OfAStaticPodCanBeUnknown) {
   }
 }
 
-TEST_F(UnitForms, AreEditedOnlyIfTheCopyReadsBack) {
+TEST_F(UnitForms, AreEditedOnlyIfTheEditHasTheIntendedEffect) {
   const std::string service = "EnvironmentFile=/etc/env\nExecStart=/usr/bin/etcd --name=a";
   const std::string continued = "ETCD_INITIAL_CLUSTER=\"b=http://b:1,\\\na=http://a:1\"\n";
   Write("/etc/env", continued + "ETCD_INITIAL_CLUSTER_STATE=new\n");

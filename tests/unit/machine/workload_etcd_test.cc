@@ -1,4 +1,4 @@
-// The layouts of the widespread charts must be read rightly, and every other layout refused.
+// The layouts of common Helm charts must be read correctly, and all others rejected.
 #include "exporter/machine/workload_etcd.h"
 
 #include <gtest/gtest.h>
@@ -49,7 +49,7 @@ TEST(WorkloadEtcd, KnowsTheDefaultsOfBitnamisScripts) {
   EXPECT_EQ(*ReadRootPassword(files, *etcd), "secret");
 }
 
-TEST(WorkloadEtcd, AsksTheMemberAndNotItsService) {
+TEST(WorkloadEtcd, UsesTheMembersUrlAndNotItsService) {
   WorkloadEtcd workload = BitnamiContainer();
   workload.environment["ETCD_ADVERTISE_CLIENT_URLS"] = "http://etcd-0.all:2379,http://any:2379";
   EXPECT_EQ(ReadWorkload(workload)->client_urls,
@@ -59,7 +59,7 @@ TEST(WorkloadEtcd, AsksTheMemberAndNotItsService) {
             std::vector<std::string>{"http://127.0.0.1:12379"});
 }
 
-TEST(WorkloadEtcd, RefusesWhatItCannotForesee) {
+TEST(WorkloadEtcd, RejectsUnsupportedLayouts) {
   const auto refusal = [](const auto& change) {
     WorkloadEtcd workload = BitnamiContainer();
     change(workload);
@@ -110,14 +110,14 @@ class NodeInAPod : public ::testing::Test {
                          {{.files = files_, .clock = clock_, .resolver = resolver_}, *probes_});
 };
 
-TEST_F(NodeInAPod, NeverOverwritesTheLogOfAnotherMember) {
+TEST_F(NodeInAPod, NeverOverwritesTheWalOfAnotherMember) {
   ASSERT_TRUE(node_->SetIdentity({.member_id = 0xa, .cluster_id = 0xc}).ok());
   EXPECT_TRUE(node_->SetIdentity({.member_id = 0xa, .cluster_id = 0xc}).ok());
   EXPECT_EQ(node_->SetIdentity({.member_id = 0xb, .cluster_id = 0xc}).code(),
             Code::kFailedPrecondition);
 }
 
-TEST_F(NodeInAPod, LeavesNoFileWithWhichBitnamisScriptFailsOrDeletesTheData) {
+TEST_F(NodeInAPod, FixesTheStateFilesOfBitnamisScript) {
   ASSERT_TRUE(node_->SetIdentity({.member_id = 0xa, .cluster_id = 0xc}).ok());
   volume_.Write("data/member_id", "1\n");
   volume_.Write("member_removal.log", "Member 1 removed from cluster c\n");
