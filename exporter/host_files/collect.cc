@@ -24,7 +24,7 @@ constexpr std::size_t kOmissionsMax = 20;
 constexpr std::size_t kSkipsMax = 50;
 constexpr std::uint64_t kLargeFileBytes = std::uint64_t{1} << 20;
 
-// The list of a Selection that a path comes from.
+// The Selection list that a path comes from: `paths`, `mounted` or `extras`.
 enum class Need { kWhole, kMounted, kExtra };
 
 // Hashes only attributes, because a hash of the contents would let a reader test guesses.
@@ -175,13 +175,13 @@ class Collector {
           "restart the pod or container"};
     }
     if (info.entry.kind == TreeEntry::Kind::kOther) return {};  // sockets and devices have no data
-    WARDEN_ASSIGN_OR_RETURN(const Path target, AddRoute(path));
+    WARDEN_ASSIGN_OR_RETURN(const Path target, AddAncestors(path));
     if (target != path) {
       Visit(target, need);
       return {};
     }
     if (info.entry.kind == TreeEntry::Kind::kDirectory) return ReadDirectory(path, need);
-    WARDEN_RETURN_IF_ERROR(CheckRoom(path, info.size_bytes));
+    WARDEN_RETURN_IF_ERROR(CheckSizeLimits(path, info.size_bytes));
     WARDEN_ASSIGN_OR_RETURN(info.entry.content, files_.ReadAll(path, kContentBytesMax - bytes_));
     WARDEN_RETURN_IF_ERROR(Add(path, std::move(info)));
     read_.insert(ResolveLinks(path));
@@ -205,15 +205,15 @@ class Collector {
     return {};
   }
 
-  // Adds the directories and preserved links that lead to `path`. Returns where they lead.
-  Result<Path> AddRoute(const Path& path) {
+  // Adds the parent directories and preserved links of `path`, and returns the resolved path.
+  Result<Path> AddAncestors(const Path& path) {
     if (!path.has_relative_path()) return path;
-    WARDEN_ASSIGN_OR_RETURN(const Path parent, AddRoute(path.parent_path()));
+    WARDEN_ASSIGN_OR_RETURN(const Path parent, AddAncestors(path.parent_path()));
     WARDEN_RETURN_IF_ERROR(AddDirectory(parent));
     const Path own = parent / path.filename();
     const Path target = FindSiblingTarget(own);
     if (target.empty()) return own;
-    if (routes_.contains(own)) return parent / target;
+    if (ancestors_.contains(own)) return parent / target;
     WARDEN_ASSIGN_OR_RETURN(PathInfo link, InspectPath(own));
     // Otherwise a deletion in the directory would look like a change of the link.
     if (link.entry.kind == TreeEntry::Kind::kDirectory)
@@ -221,15 +221,15 @@ class Collector {
     link.entry.kind = TreeEntry::Kind::kLink;
     link.entry.content = target;
     WARDEN_RETURN_IF_ERROR(Add(own, std::move(link)));
-    routes_.insert(own);
+    ancestors_.insert(own);
     return parent / target;
   }
 
   Status AddDirectory(const Path& path) {
-    if (!path.has_relative_path() || routes_.contains(path)) return {};
+    if (!path.has_relative_path() || ancestors_.contains(path)) return {};
     WARDEN_ASSIGN_OR_RETURN(PathInfo info, InspectPath(path));
     WARDEN_RETURN_IF_ERROR(Add(path, std::move(info)));
-    routes_.insert(path);
+    ancestors_.insert(path);
     return {};
   }
 
@@ -239,13 +239,13 @@ class Collector {
                         kContentBytesMax >> 20, kEntriesMax)};
   }
 
-  Status CheckRoom(const Path& path, std::uint64_t bytes) const {
+  Status CheckSizeLimits(const Path& path, std::uint64_t bytes) const {
     if (collected_.entries.size() < kEntriesMax && bytes <= kContentBytesMax - bytes_) return {};
     return ExceedsLimit(path);
   }
 
   Status Add(const Path& path, PathInfo info) {
-    WARDEN_RETURN_IF_ERROR(CheckRoom(path, info.entry.content.size()));
+    WARDEN_RETURN_IF_ERROR(CheckSizeLimits(path, info.entry.content.size()));
     if (!FitsInTar(info.entry))
       return {Code::kInvalidArgument, "the path is too long: " + path.string()};
     offsite::FileVersion& version = collected_.version;
@@ -265,8 +265,8 @@ class Collector {
   const std::vector<machine::Mount> mounts_;
   Collected collected_;
   std::set<Path> visited_;
-  std::set<Path> routes_;  // the directories and links among the entries
-  std::set<Path> read_;    // the files, with all links resolved
+  std::set<Path> ancestors_;  // the directories and links among the entries
+  std::set<Path> read_;       // the files, with all links resolved
   std::size_t bytes_ = 0;
 };
 

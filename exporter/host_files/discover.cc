@@ -15,8 +15,8 @@ namespace warden::host_files {
 namespace {
 
 constexpr std::array kKubeadmPaths = {"/etc/kubernetes/pki", "/etc/kubernetes/patches"};
-// kubeadm's copies of etcd's data, the manifests that a restore holds, and the key that must not be
-// stored with what it decrypts.
+// Excludes kubeadm's copies of etcd's data, the manifests that a restore has moved aside, and the
+// recovery key, which must not be stored with what it decrypts.
 constexpr std::array kExcludedPrefixes = {
     "/etc/kubernetes/tmp/", "/etc/kubernetes/etcd-warden-restore-", "/etc/etcd-warden/recovery"};
 // kubeadm's guide to high availability runs these either as static pods or as services.
@@ -44,8 +44,8 @@ void AddKubeadmFiles(Files& files, Selection& selection) {
     selection.paths.push_back(Files::Path(kKubernetesDirectory) / (name + ".conf"));
 }
 
-// No flag refers to it, but no certificate can be renewed without it. The names are OpenSSL's and
-// cfssl's.
+// No flag refers to the CA's key, but no certificate can be renewed without it. The suffixes are
+// OpenSSL's and cfssl's.
 void AddCaKey(Files& files, const Files::Path& certificate, Selection& selection) {
   const std::string stem = certificate.parent_path() / certificate.stem();
   for (const char* suffix : {".key", "-key.pem"}) AddIfPresent(files, stem + suffix, selection);

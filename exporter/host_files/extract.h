@@ -17,7 +17,7 @@ struct ExtractOptions {
 struct Extracted {
   std::vector<TreeEntry> written = {};
   std::vector<std::string> kept = {};   // the new paths of the replaced files
-  std::vector<Remedy> next_steps = {};  // only if `root` is this host's own
+  std::vector<Remedy> next_steps = {};  // only if `root` is this host's root directory
 };
 
 // The paths that the static pods among the entries wait for, but that neither exist on this host

@@ -1,4 +1,4 @@
-// Runs store.h in the daemon.
+// Runs the tasks in store.h periodically in the daemon.
 #pragma once
 
 #include <functional>

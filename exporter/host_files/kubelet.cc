@@ -16,7 +16,7 @@
 namespace warden::host_files {
 namespace {
 
-// Where kubeadm and Kubespray put these. A pod has only them to go by, because it sees no units.
+// The locations that kubeadm and Kubespray use. A pod depends on them, as it cannot read units.
 constexpr std::array kKubeletFlagFiles = {"/var/lib/kubelet/kubeadm-flags.env",
                                           "/etc/kubernetes/kubelet.env"};
 constexpr std::array kUsualKubeletFlags = {"--config=/var/lib/kubelet/config.yaml",

@@ -19,7 +19,7 @@ constexpr std::array kVolatileTrees = {"/dev", "/proc",    "/run",     "/sys",
 constexpr std::array kDataTrees = {"/var/lib/containerd",  "/var/lib/containers",
                                    "/var/lib/docker",      "/var/lib/etcd",
                                    "/var/lib/etcd-warden", "/var/lib/kubelet"};
-// A new node has its own, which an old copy must not replace.
+// A new node has its own version of these paths, which an old copy must not replace.
 constexpr std::array kSystemTrees = {"/bin",
                                      "/boot",
                                      "/etc/ca-certificates",
@@ -54,7 +54,8 @@ bool IsInAnyTree(const Files::Path& path, const Trees& trees) {
   return std::ranges::any_of(trees, [&](const char* top) { return datadir::IsWithin(path, top); });
 }
 
-// Kubernetes has no way to declare this, and kubeadm mounts even etcd's certificates writable.
+// This is a heuristic: Kubernetes cannot mark a volume as data, and kubeadm mounts even etcd's
+// certificates writable.
 bool HoldsPodData(Files& files, const machine::StaticPod& pod, const machine::Volume& mount,
                   const Selection& selection) {
   const Files::Path path = datadir::Shortest(mount.on_host);
@@ -108,7 +109,7 @@ void AddContainer(Files& files, const machine::StaticPod& pod, Selection& select
       selection.excluded.push_back((path->parent_path() / path->stem()).string() + "-2");
     }
     if (!flag.IsInput()) continue;
-    // What an unknown program does with a path is a guess, so its absence is not an error.
+    // It is unknown what other binaries do with a path, so a missing file is not an error for them.
     if (is_control_plane ||
         (!IsInAnyTree(*path, kVolatileTrees) && selection.MayExist(files, *path))) {
       AddWithReferences(files, flag.path, pod.mounts, selection);

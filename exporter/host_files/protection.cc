@@ -22,7 +22,7 @@ namespace {
 // Long enough for a reboot, or for a new version that waits for a large backup to upload.
 constexpr std::chrono::minutes kProtectionGrace{10};
 
-Finding AboutFiles(Severity severity, std::string found) {
+Finding FilesFinding(Severity severity, std::string found) {
   return {.severity = severity,
           .subject = "files",
           .found = std::move(found),
@@ -33,7 +33,7 @@ Finding AboutFiles(Severity severity, std::string found) {
 struct ProtectionRecord {
   std::optional<SealReport> report = {};  // the last one that was seen
   std::string protected_id = {};          // empty if no version has been protected yet
-  WallTime grace_start = {};              // when it last was, or else when the wait for it began
+  WallTime grace_start = {};              // when the files were last protected, or first checked
 
   void ListFields(RecordFields& fields) {
     fields("report", report);
@@ -70,9 +70,9 @@ Remedy AdviseOnSealing() {
 }
 
 // The name of a destination that lacks one of the versions, or an empty string.
-Result<std::string> FindLackingDestination(const config::BackupConfig& backup,
-                                           const std::vector<offsite::FileVersion>& versions,
-                                           Files& files) {
+Result<std::string> FindDestinationWithoutCopy(const config::BackupConfig& backup,
+                                               const std::vector<offsite::FileVersion>& versions,
+                                               Files& files) {
   for (const config::DestinationConfig& destination : backup.destinations) {
     for (const offsite::FileVersion& version : versions) {
       WARDEN_ASSIGN_OR_RETURN(
@@ -118,7 +118,8 @@ Result<std::optional<Lapse>> FindStorageLapse(const config::BackupConfig& backup
     return std::optional(Lapse{Lapse::Kind::kIncomplete, Join(versions.sealed.ListProblems(), "; "),
                                "move the static pod manifests back"});
   }
-  WARDEN_ASSIGN_OR_RETURN(const std::string lacking, FindLackingDestination(backup, needed, files));
+  WARDEN_ASSIGN_OR_RETURN(const std::string lacking,
+                          FindDestinationWithoutCopy(backup, needed, files));
   if (lacking.empty()) return std::optional<Lapse>();
   return std::optional(Lapse{Lapse::Kind::kPending, lacking + " does not have the current version",
                              Remedy("run ", {"backup copy"}, " to see the error")});
@@ -145,7 +146,7 @@ Result<Protection> ReadProtection(const config::ClusterConfig& cluster, Files& f
 }
 
 Finding DescribeSaved(const offsite::FileVersion& version, std::string found) {
-  Finding finding = AboutFiles(Severity::kOk, std::move(found));
+  Finding finding = FilesFinding(Severity::kOk, std::move(found));
   if (version.has_api_server || !version.missing_manifests.empty()) return finding;
   finding.severity = Severity::kNotChecked;
   finding.found += "; no API server manifest was found";
@@ -171,7 +172,7 @@ Result<Finding> DescribeLapse(const config::BackupConfig& backup, const Protecti
   const Lapse& lapse = *state.lapse;
   const bool is_pending = lapse.kind == Lapse::Kind::kPending;
   const char* label = lapse.kind == Lapse::Kind::kIncomplete ? "incomplete: " : "not protected: ";
-  Finding finding = AboutFiles(Severity::kWarning, label + lapse.reason);
+  Finding finding = FilesFinding(Severity::kWarning, label + lapse.reason);
   finding.advice = lapse.advice;
   const std::vector<offsite::FileVersion>& stored = state.versions.stored.versions;
   if (!state.record) {
@@ -186,7 +187,7 @@ Result<Finding> DescribeLapse(const config::BackupConfig& backup, const Protecti
   const auto last = std::ranges::find(stored, id, &offsite::FileVersion::id);
   if (last == stored.end()) return finding;
   WARDEN_ASSIGN_OR_RETURN(const std::string lacking,
-                          FindLackingDestination(backup, {*last}, files));
+                          FindDestinationWithoutCopy(backup, {*last}, files));
   if (!lacking.empty()) return finding;
   return DescribeSaved(*last, fmt::format("last verified {}; rechecking, because {}",
                                           Relative(state.record->grace_start, now), lapse.reason));
@@ -208,13 +209,14 @@ Findings CheckProtection(const config::ClusterConfig& cluster, Files& files, Wal
     // The chart's pods see only the second path.
     for (const char* path : {machine::kApiServerManifest, "/etc/kubernetes/pki/etcd"}) {
       if (Exists(files, path).IgnoreError("`doctor` also looks at etcd's keys") != true) continue;
-      return {AboutFiles(Severity::kNote,
-                         "not protected: backups exclude the Kubernetes PKI and encryption keys")};
+      return {
+          FilesFinding(Severity::kNote,
+                       "not protected: backups exclude the Kubernetes PKI and encryption keys")};
     }
     return {};
   }
   const Result<Finding> assessed = Assess(cluster, files, now);
-  return {assessed.ok() ? *assessed : AboutFiles(Severity::kUnknown, assessed.error().message())};
+  return {assessed.ok() ? *assessed : FilesFinding(Severity::kUnknown, assessed.error().message())};
 }
 
 Status RecordProtection(const config::ClusterConfig& cluster, const Env& env) {
@@ -240,18 +242,18 @@ Findings CheckRecipients(const config::BackupConfig& backup, const Deadline& dea
   const std::vector<std::string>& recipients = backup.files->age_recipients;
   const Status usable = offsite::CheckRecipients({.age_recipients = recipients}, deadline);
   if (!usable.ok()) {
-    Finding error = AboutFiles(Severity::kError, "cannot encrypt: " + usable.message());
+    Finding error = FilesFinding(Severity::kError, "cannot encrypt: " + usable.message());
     error.blocks_installation = true;
     return {error};
   }
   if (!backup.drill || backup.drill->age_identity_file.empty()) return {};
   const Result<bool> opens =
       offsite::CanOpen(backup.drill->age_identity_file, recipients, deadline);
-  if (!opens.ok()) return {AboutFiles(Severity::kNotChecked, opens.error().message())};
+  if (!opens.ok()) return {FilesFinding(Severity::kNotChecked, opens.error().message())};
   if (!*opens) return {};
-  return {AboutFiles(Severity::kWarning,
-                     "the daemon can decrypt the control plane files with its key for drills, so "
-                     "they need a separate recipient")};
+  return {FilesFinding(Severity::kWarning,
+                       "the daemon can decrypt the control plane files with its key for drills, so "
+                       "they need a separate recipient")};
 }
 
 }  // namespace warden::host_files

@@ -18,8 +18,8 @@ constexpr std::size_t kReferencesMax = 100;
 // are stored unencrypted.
 constexpr std::array<std::string_view, 4> kKubeconfigKeys = {
     "certificate-authority", "client-certificate", "client-key", "tokenFile"};
-// Of the admission, authorization, egress, scheduler and kubelet configurations. In other files,
-// some of these hold the data itself, so only absolute paths count.
+// Keys in the admission, authorization, egress, scheduler and kubelet configurations. In other
+// files, some of these contain the data itself, so only absolute paths count.
 constexpr std::array<std::string_view, 9> kAbsolutePathKeys = {
     "caBundle",   "clientCAFile",   "clientCert",  "clientKey",        "kubeConfig",
     "kubeconfig", "kubeConfigFile", "tlsCertFile", "tlsPrivateKeyFile"};
@@ -64,7 +64,7 @@ std::vector<PathFlag> ListPathFlags(const std::vector<std::string>& words) {
     std::vector<std::string> flag = {words[i]};
     if (i + 1 < words.size() && !words[i + 1].starts_with('-')) flag.push_back(words[i + 1]);
     for (const auto& [name, value] : machine::ReadFlags(flag)) {
-      // CERT,KEY:NAME,NAME
+      // The value of --tls-sni-cert-key has the form CERT,KEY:NAME,NAME.
       const std::size_t end = name == "tls-sni-cert-key" ? value.find(':') : value.size();
       for (const std::string_view part : Split(std::string_view(value).substr(0, end), ',')) {
         if (part.starts_with('/')) found.push_back({name, part});

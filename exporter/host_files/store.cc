@@ -44,11 +44,12 @@ bool Covers(const FileVersion& stored, const FileVersion& sealed) {
   if (!std::ranges::includes(stored.stamps, sealed.stamps)) return false;
   if (stored.manifests == sealed.manifests && stored.IsComplete() == sealed.IsComplete())
     return true;
-  // The record is outdated. But with fewer files, only a whole control plane may replace it.
+  // The stored record is outdated. A version with fewer files replaces it only if that version is
+  // complete and includes the API server.
   return stored.stamps != sealed.stamps && !(sealed.has_api_server && sealed.IsComplete());
 }
 
-Result<backup::SummaryPtr> ReadCatalogue(const config::ClusterConfig& cluster, Files& files) {
+Result<backup::SummaryPtr> ReadLocalBackups(const config::ClusterConfig& cluster, Files& files) {
   return backup::SummaryCache::Of(files, cluster.backup->directory)
       ->Read(backup::Freshness::kNames);
 }
@@ -73,7 +74,7 @@ Files::Path FolderOf(const config::ClusterConfig& cluster) {
 
 Result<std::vector<backup::Brief>> ListKnownBackups(const config::ClusterConfig& cluster,
                                                     Files& files) {
-  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, ReadCatalogue(cluster, files));
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, ReadLocalBackups(cluster, files));
   std::vector<backup::Brief> backups = local->backups;
   for (const config::DestinationConfig& destination : cluster.backup->destinations) {
     const offsite::DestinationStore store(files, cluster.backup->directory, destination.name);
@@ -122,7 +123,7 @@ Result<bool> StoreSealed(const config::ClusterConfig& cluster, const Env& env) {
   FileVersion version = compared.sealed;
   WARDEN_ASSIGN_OR_RETURN(const std::string archive,
                           files.ReadAll(SealedArchivePath(cluster), offsite::kFileVersionBytesMax));
-  if (!version.CheckArchive(archive).ok()) return false;  // its report is about to follow
+  if (!version.CheckArchive(archive).ok()) return false;  // the matching report is not written yet
   WARDEN_ASSIGN_OR_RETURN(const auto keys, DigestKeys::Read(cluster.backup->manifest_key_file));
   FileVersions& stored = compared.stored;
   const std::vector<FileVersion> own = stored.OfHost(version.host);
@@ -141,7 +142,7 @@ Result<bool> StoreSealed(const config::ClusterConfig& cluster, const Env& env) {
                   "use only letters, digits, dots and dashes");
   }
 
-  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, ReadCatalogue(cluster, files));
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, ReadLocalBackups(cluster, files));
   const disk::Budget budget{
       .min_free = cluster.backup->disk.min_free,
       .database_bytes = local->newest_good ? local->newest_good->size_bytes : 0};
@@ -174,7 +175,7 @@ Status MaintainVersions(const config::ClusterConfig& cluster, const Env& env) {
   }
 
   // The time of a damaged backup is unknown, and it may still be repaired.
-  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, ReadCatalogue(cluster, files));
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, ReadLocalBackups(cluster, files));
   if (config.retention && std::ranges::none_of(local->strangers, &backup::Stranger::damaged)) {
     WARDEN_ASSIGN_OR_RETURN(const auto backups, ListKnownBackups(cluster, files));
     const Seconds window = config.archive ? config.archive->keep_within : Seconds(0);

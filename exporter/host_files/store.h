@@ -18,7 +18,7 @@ Files::Path FolderOf(const config::ClusterConfig& cluster);
 Result<std::vector<backup::Brief>> ListKnownBackups(const config::ClusterConfig& cluster,
                                                     Files& files);
 
-// Locks that folder for writing. Null if another process has the lock.
+// Locks FolderOf(cluster) for writing. Returns null if another process has the lock.
 Result<std::unique_ptr<FileLock>> TryLockFolder(const config::ClusterConfig& cluster, Files& files);
 
 struct Comparison {

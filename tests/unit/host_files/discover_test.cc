@@ -59,7 +59,7 @@ class DiscoverTest : public ::testing::Test {
   std::vector<Files::Path> visible_;
 };
 
-TEST_F(DiscoverTest, TakesWhatTheLoadBalancersMountAndNamesTheRest) {
+TEST_F(DiscoverTest, SelectsLoadBalancerMountsAndListsSkippedPaths) {
   const Texts needed = {"/opt/haproxy/haproxy.cfg", "/etc/keepalived/keepalived.conf",
                         "/usr/local/bin/check.sh", "/var/lib/vip/admin.conf"};
   const Texts others = {"/etc/ssl/certs/ca.pem", "/lib/modules/vip.ko", "/var/lib/state/db",

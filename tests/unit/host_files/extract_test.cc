@@ -17,7 +17,7 @@ using Entries = std::vector<TreeEntry>;
 constexpr auto kFolder = TreeEntry::Kind::kDirectory;
 constexpr auto kSymlink = TreeEntry::Kind::kLink;
 
-TEST(Tar, ReadsWhatItWritesAndNoTruncatedArchive) {
+TEST(Tar, RoundTripsAndRejectsTruncatedArchives) {
   std::mt19937 random(1);
   for (int round = 0; round < 200; ++round) {
     const Entries entries = {
@@ -61,7 +61,7 @@ TEST(Extract, NeitherFollowsLinksNorOverwrites) {
                             {{.path = "dangling"}},
                             {{.path = "key", .content = "new"}}}) {
     EXPECT_EQ(Extract(entries, root.path(), {}).status().code(), Code::kAlreadyExists);
-    // The same if the obstacle appears after the check.
+    // Writing must also fail if the conflicting file appears after the check.
     EXPECT_FALSE(CreateEntries(root.path(), {entries.back()}).ok());
   }
   EXPECT_TRUE(fs::is_empty(outside.path()));
@@ -155,7 +155,7 @@ TEST(Collect, OnlyANeededFileMakesAVersionIncomplete) {
   EXPECT_EQ(mounted.version.omitted.size(), 1U);
 }
 
-TEST(Collect, DoesNotTakeTheImagesFileForTheNodes) {
+TEST(Collect, OmitsFilesThatComeFromTheContainerImage) {
   const testing::TempDir node;
   const testing::TempDir image;
   fs::create_symlink(image.Write("target", "wrong"), node / "link");

@@ -24,7 +24,7 @@ using std::chrono::minutes;
 constexpr const char* kCorePod = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 constexpr const char* kOtherPod = "/etc/kubernetes/manifests/haproxy.yaml";
 
-// A node on which the test plays `files seal`, and runs the daemon's steps once a minute.
+// Simulates `files seal` on a node, and runs the daemon's steps once a minute.
 class ProtectionTest : public ::testing::Test {
  protected:
   ProtectionTest() {
@@ -178,7 +178,7 @@ TEST_F(ProtectionTest, OnlyOtherPodsCanBeRemovedForGood) {
   ExpectWarningAfterGrace();
 }
 
-TEST_F(ProtectionTest, EveryVersionHasAllManifestsOrKeepsThoseThatDo) {
+TEST_F(ProtectionTest, RetentionKeepsVersionsThatSupplyMissingManifests) {
   uploads_ = false;
   cluster_.backup->destinations.clear();
   Run(1);

@@ -21,7 +21,7 @@ using offsite::FileVersions;
 using std::chrono::days;
 using std::chrono::hours;
 
-TEST(FileRetention, NoRecoveryPointEverGetsAnotherVersion) {
+TEST(FileRetention, PruningNeverChangesTheVersionOfARecoveryPoint) {
   for (unsigned seed = 0; seed < 10; ++seed) {
     std::mt19937 random(seed);
     FileVersions all;
