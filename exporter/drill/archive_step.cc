@@ -1,4 +1,4 @@
-// The step of a drill that continues from the backup to a state of the continuous archive.
+// The drill step that replays the continuous archive on top of the backup.
 #include <memory>
 #include <random>
 #include <string>
@@ -13,7 +13,7 @@
 namespace warden::drill {
 namespace {
 
-// Fails if the replay has ended at a hole, and not at the end of the archive.
+// Fails if the replay stopped at missing or damaged revisions, before the end of the archive.
 Status CheckReachedEnd(const archive::ArchiveReader& reader, const archive::FoundMoment& moment) {
   if (moment.obstacle.code() == Code::kDataLoss) return moment.obstacle;
   const auto hole =
@@ -33,32 +33,34 @@ Result<DrillSteps::Found> DrillSteps::GoForward() {
   }
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys,
                           DigestKeys::Read(request_.backup.manifest_key_file));
-  const archive::ArchiveStore here(context_.env.files, request_.backup.directory);
-  std::unique_ptr<archive::RemoteArchive> there;
+  const archive::ArchiveStore local_archive(context_.env.files, request_.backup.directory);
+  std::unique_ptr<archive::RemoteArchive> remote_archive;
   if (const auto* destination =
           recovery_point::FindDestination(request_.backup, chosen_.destination)) {
-    // A new machine has no records, so it must find the copy by listing.
+    // A replacement host has no local records, so check that listing the destination finds the
+    // copy.
     WARDEN_RETURN_IF_ERROR(
         offsite::AskForCopy(*destination, chosen_.backup.id, deadline_).status());
     WARDEN_ASSIGN_OR_RETURN(
-        there, archive::RemoteArchive::Open(
-                   context_.env.files,
-                   {.destination = *destination,
-                    .keys = keys,
-                    .fetch = {request_.drill.age_identity_file, offsite::Unproven::kAccept},
-                    .scratch = scratch_->path(),
-                    .deadline = deadline_,
-                    .space = space_->request()}));
+        remote_archive, archive::RemoteArchive::Open(context_.env.files,
+                                                     {.destination = *destination,
+                                                      .keys = keys,
+                                                      .fetch = {request_.drill.age_identity_file,
+                                                                offsite::Unproven::kAccept},
+                                                      .scratch = scratch_->path(),
+                                                      .deadline = deadline_,
+                                                      .space = space_->request()}));
   }
   WARDEN_ASSIGN_OR_RETURN(const archive::ArchiveReader reader,
-                          archive::ArchiveReader::Open(there ? nullptr : &here, there.get(), keys));
+                          archive::ArchiveReader::Open(remote_archive ? nullptr : &local_archive,
+                                                       remote_archive.get(), keys));
   if (!reader.refusal().ok()) {
     receipt_.notes.push_back("part of the archive was not tested: " + reader.refusal().message());
   }
   const archive::Era era = reader.EraOf(chosen_.backup);
   std::int64_t revision = archive::kEndOfArchive;
   const std::int64_t newest = archive::History(reader, era).Reach(*receipt_.revision);
-  if (is_scheduled && !there && newest > *receipt_.revision) {
+  if (is_scheduled && !remote_archive && newest > *receipt_.revision) {
     std::random_device random;
     revision = std::uniform_int_distribution<std::int64_t>(*receipt_.revision + 1, newest)(random);
   } else if (archive::AreLaterChangesAbandoned(reader, chosen_.backup, context_.env.clock.Now())) {

@@ -14,7 +14,7 @@ class DrillMemoryTest : public DrillTest {
     dir_.Write(path, text + "\n");
   }
   // The limit is that of a parent cgroup, and the page cache has filled it.
-  void UseOf500Megabytes(int megabytes) {
+  void SetUsageUnder500MbLimit(int megabytes) {
     Set("proc/self/cgroup", "0::/pod/warden");
     Set("sys/fs/cgroup/pod/warden/memory.max", "max");
     Set("sys/fs/cgroup/pod/memory.max", "500000000");
@@ -26,7 +26,7 @@ class DrillMemoryTest : public DrillTest {
 TEST_F(DrillMemoryTest, TheTightestLimitCounts) {
   EXPECT_FALSE(ReadSpareMemory(dir_.path()));
   Set("proc/meminfo", "MemTotal:  9000000 kB\nMemAvailable:   8000000 kB");
-  UseOf500Megabytes(100);
+  SetUsageUnder500MbLimit(100);
   EXPECT_EQ(ReadSpareMemory(dir_.path()).value().bytes, 350'000'000U);
 
   Set("proc/self/cgroup", "5:cpu:/\n4:memory:/docker/hidden\n0::/");
@@ -38,7 +38,7 @@ TEST_F(DrillMemoryTest, TheTightestLimitCounts) {
   EXPECT_EQ(ReadSpareMemory(dir_.path()).value().bytes, 0U);
 }
 
-// The keys and etcd's heap in the full-size benchmark at 8 GB.
+// The key count and etcd's heap size come from the full-size benchmark at 8 GB.
 TEST(EstimateDrillMemory, CoversTheMeasuredUseOfALargeDatabase) {
   const std::string value(4000, 'x');
   mvcc::Census census(mvcc::Compaction{});
@@ -50,31 +50,31 @@ TEST(EstimateDrillMemory, CoversTheMeasuredUseOfALargeDatabase) {
 
 TEST_F(DrillMemoryTest, RefusesBeforeRestoringAnything) {
   const backup::Manifest backup = StoreBackup(1);
-  UseOf500Megabytes(440);
-  const DrillReceipt receipt = Run();
-  EXPECT_TRUE(receipt.failed());
+  SetUsageUnder500MbLimit(440);
+  const DrillReceipt report = Run();
+  EXPECT_TRUE(report.failed());
   EXPECT_EQ(steps_, (std::vector<std::string>{"choose", "space", "verify", "memory"}));
-  EXPECT_TRUE(testing::HasParts(receipt.error, {"500 MB", "resources.limits.memory"}));
+  EXPECT_TRUE(testing::HasParts(report.error, {"500 MB", "resources.limits.memory"}));
   EXPECT_EQ(QuarantineOf(backup), "");
   EXPECT_EQ(LeftInScratch(), 0U);
 
-  UseOf500Megabytes(100);
+  SetUsageUnder500MbLimit(100);
   EXPECT_TRUE(Run().succeeded);
 }
 
 TEST_F(DrillMemoryTest, StopsAnEtcdThatOutgrowsTheEstimate) {
   const backup::Manifest backup = StoreBackup(1);
-  UseOf500Megabytes(100);
+  SetUsageUnder500MbLimit(100);
   drill_.etcd = {Script("hungry",
                         "[ $1 = --version ] && exec echo 'etcd Version: 3.6.4'\n"
                         "echo anon 490000000 >\"${0%/*}/sys/fs/cgroup/pod/memory.stat\"\n"
                         "exec sleep 60")};
-  const auto receipt =
+  const auto report =
       RunDrill(Request("latest"), {.env = {}, .on_step = {}, .system_root = dir_.path()}, {});
-  ASSERT_TRUE(receipt.ok());
-  EXPECT_EQ(receipt->failed_step, "start");
-  EXPECT_LT(receipt->finished - receipt->started, Seconds(60)) << "etcd ran to its end";
-  EXPECT_TRUE(testing::HasParts(receipt->error, {"resources.limits.memory"}));
+  ASSERT_TRUE(report.ok());
+  EXPECT_EQ(report->failed_step, "start");
+  EXPECT_LT(report->finished - report->started, Seconds(60)) << "etcd ran to its end";
+  EXPECT_TRUE(testing::HasParts(report->error, {"resources.limits.memory"}));
   EXPECT_EQ(QuarantineOf(backup), "");
   EXPECT_EQ(LeftInScratch(), 0U);
 }
