@@ -10,7 +10,7 @@ constexpr Seconds kIdleObserveTimeout{5};
 constexpr Seconds kBackupRefreshTimeout{1};
 
 void ObserveIfIdle(const ClusterRuntime& cluster, const Clock& clock, const std::stop_token& stop) {
-  // A scrape of the clusters alone does not read the backups.
+  // Only scrapes that include the backups refresh them, so do it even if the view is recent.
   RefreshBackups(cluster);
   const auto known = cluster.observer->Known();
   if (known && clock.Steady() - known->began < kIdleInterval) return;

@@ -1,4 +1,4 @@
-// What the daemon tells `status` and `doctor` on its local socket.
+// Serves the daemon's reports to `status` and `doctor` on a local socket.
 #pragma once
 
 #include "exporter/app/host.h"

@@ -11,9 +11,9 @@
 namespace warden::app {
 namespace {
 
-// Whether the page was asked for and is closed, and the verdict has no alert for that.
-bool HasClosedPage(const diagnosis::MemberVerdict& member, const diagnosis::Verdict& verdict,
-                   const diagnosis::Trends& history) {
+// Whether the member's metrics were requested but are unreadable, and that raises no alert.
+bool HasUnreadableMetrics(const diagnosis::MemberVerdict& member, const diagnosis::Verdict& verdict,
+                          const diagnosis::Trends& history) {
   return history.readings.contains(member.endpoint) &&
          std::ranges::any_of(verdict.findings, [&](const Finding& each) {
            return each.cause == Cause::kMetricsUnreadable && each.member_id == member.id &&
@@ -57,27 +57,27 @@ http::Response DiscoverMemberPages(Runtime& runtime, const PublicAddress& addres
   const Result<std::string> host = FindOwnHost(address, request);
   if (!host.ok()) return http::ErrorResponse(400, host.error().message());
   Json list = Json::array();
-  const std::string only = http::QueryValue(request, "cluster");
+  const std::string cluster_filter = http::QueryValue(request, "cluster");
   const auto is_wanted = [&](const config::ClusterConfig& each) {
-    return each.member_metrics.proxy && (only.empty() || each.name == only);
+    return each.member_metrics.proxy && (cluster_filter.empty() || each.name == cluster_filter);
   };
-  const SteadyTime patience = runtime.env().clock.Steady() + Seconds(1);
+  const SteadyTime readings_deadline = runtime.env().clock.Steady() + Seconds(1);
   const auto add = [&](const ClusterRuntime& cluster, const collector::KnownMembers& known,
                        const etcd::ClusterView& view) {
-    cluster.monitor->AwaitFirstReadings(patience);
-    // The readings tell which member is behind an endpoint that does not answer now.
+    cluster.monitor->AwaitFirstReadings(readings_deadline);
+    // Earlier readings identify the member at an endpoint that is not responding now.
     const diagnosis::Trends history = cluster.monitor->history();
     const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = view,
                                                             .cluster_id = known.cluster_id,
                                                             .members = &known.members,
                                                             .history = &history});
     for (const diagnosis::MemberVerdict& member : verdict.members) {
-      const auto is_asked = [&](const etcd::EndpointView& each) {
+      const auto is_queried = [&](const etcd::EndpointView& each) {
         return each.endpoint.url == member.endpoint;
       };
-      if (!member.listed || std::ranges::none_of(view.endpoints, is_asked)) continue;
-      // The URL of a hidden member leads to the member of this machine.
-      if (member.is_hidden || HasClosedPage(member, verdict, history)) continue;
+      if (!member.listed || std::ranges::none_of(view.endpoints, is_queried)) continue;
+      // A hidden member's URL would reach the member on this host instead.
+      if (member.is_hidden || HasUnreadableMetrics(member, verdict, history)) continue;
       Json labels = {{"job", "etcd"},
                      {"instance", etcd::AddressOf(member.endpoint)},
                      {"etcd_cluster", cluster.config.name},

@@ -9,38 +9,38 @@
 
 namespace warden::app {
 
-// Keeps SIGINT, SIGTERM and SIGHUP from every thread started in its life, so that one call can wait
-// for them.
+// Blocks SIGINT, SIGTERM and SIGHUP in this thread and in every thread that it starts meanwhile, so
+// that one call can wait for them.
 class Signals {
  public:
   Signals() {
-    sigemptyset(&waited_);
-    for (const int signal : {SIGINT, SIGTERM, SIGHUP}) sigaddset(&waited_, signal);
-    pthread_sigmask(SIG_BLOCK, &waited_, &before_);
+    sigemptyset(&blocked_);
+    for (const int signal : {SIGINT, SIGTERM, SIGHUP}) sigaddset(&blocked_, signal);
+    pthread_sigmask(SIG_BLOCK, &blocked_, &previous_mask_);
   }
   ~Signals() { Restore(); }
   Signals(const Signals&) = delete;
   Signals& operator=(const Signals&) = delete;
 
-  // Returns the next one.
+  // Blocks until a signal arrives, and returns its number.
   int Wait() {
     int signal = -1;
-    while (signal < 0) signal = sigwaitinfo(&waited_, nullptr);
+    while (signal < 0) signal = sigwaitinfo(&blocked_, nullptr);
     return signal;
   }
-  // Returns the next one, or nullopt if there is none for so long.
-  std::optional<int> WaitFor(Nanoseconds patience) {
-    const auto seconds = std::chrono::floor<Seconds>(patience);
-    const timespec limit{.tv_sec = seconds.count(), .tv_nsec = (patience - seconds).count()};
-    const int signal = sigtimedwait(&waited_, nullptr, &limit);
+  // Like Wait, but returns nullopt after the timeout.
+  std::optional<int> WaitFor(Nanoseconds timeout) {
+    const auto seconds = std::chrono::floor<Seconds>(timeout);
+    const timespec limit{.tv_sec = seconds.count(), .tv_nsec = (timeout - seconds).count()};
+    const int signal = sigtimedwait(&blocked_, nullptr, &limit);
     return signal < 0 ? std::nullopt : std::optional<int>(signal);
   }
-  // From now on each has its default effect: it ends the process.
-  void Restore() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+  // Restores the previous signal mask, so that the next signal terminates the process.
+  void Restore() { pthread_sigmask(SIG_SETMASK, &previous_mask_, nullptr); }
 
  private:
-  sigset_t waited_{};
-  sigset_t before_{};
+  sigset_t blocked_{};
+  sigset_t previous_mask_{};
 };
 
 }  // namespace warden::app

@@ -8,7 +8,7 @@
 namespace warden::app {
 namespace {
 
-TEST(MaintenanceMetrics, DoNotExcuseTheDaemonForAMemberElsewhere) {
+TEST(MaintenanceMetrics, ExportNoLocalWindowForAMemberOnAnotherHost) {
   etcd::ClusterView view = testing::MakeView();
   view.maintenance = etcd::MaintenanceWindow{.member_id = testing::kMemberIds[2],
                                              .member = "m2",

@@ -1,5 +1,4 @@
-// The guards of the route that passes pages on. tests/long/incidents scrapes real members through
-// it.
+// Tests the request checks of the metrics proxy. tests/long/incidents scrapes real members with it.
 #include "exporter/app/member_pages.h"
 
 #include <gtest/gtest.h>
@@ -30,7 +29,7 @@ class MemberPages : public RuntimeTest {
   const std::string url_ = member_.endpoint().url;
 };
 
-TEST_F(MemberPages, AreNotPassedOnByDefault) {
+TEST_F(MemberPages, AreNotProxiedByDefault) {
   StartWith("{}");
   EXPECT_EQ(CodeOf("prod", url_), 403);
   EXPECT_EQ(Json::parse(DiscoverMemberPages(*runtime_, {.host = "warden:1"}, {}).body),
