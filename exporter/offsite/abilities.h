@@ -1,5 +1,5 @@
-// What etcd-warden may do at a destination. Code asks for the ability that it needs, and not for
-// the setting that takes it away.
+// What etcd-warden may do at a destination. Callers check for the capability that they need, not
+// for the setting that removes it.
 #pragma once
 
 #include "exporter/config/backup_config.h"
@@ -10,7 +10,7 @@ struct Abilities {
   bool can_delete = true;
   // A damaged file can be uploaded again under its name. Otherwise each upload gets a new name.
   bool can_repair = true;
-  // A refused listing or read is a fault. Otherwise it only makes the copies unknown.
+  // A denied listing or read is an error. Otherwise it only leaves the copies' state unknown.
   bool must_read = true;
 };
 

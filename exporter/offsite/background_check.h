@@ -24,7 +24,7 @@ class BackgroundCheck {
   void Hash(std::string_view bytes);
 
   std::string filling_;
-  // The running task owns these four.
+  // The running task has exclusive access to the next four fields.
   std::string hashing_;
   std::uint64_t database_left_;
   snapshot::StreamCheck check_;

@@ -37,7 +37,7 @@ Result<std::vector<backup::Hold>> ChangePinsOfCopy(
     after.holds.clear();
   }
   {
-    // An entry from the time of the local backup would otherwise bring a removed pin back.
+    // Log the change, or an entry from when the local backup existed could restore a removed pin.
     WARDEN_ASSIGN_OR_RETURN(const auto changes, backup::LockChanges(files, source.directory));
     WARDEN_RETURN_IF_ERROR(backup::LogMarksChange(files, source.directory, before, after));
   }

@@ -26,7 +26,7 @@ Json RuleToJson(const config::RetentionRule& rule) {
   return json;
 }
 
-// The text does not depend on spaces or on the order of the fields.
+// The signed text is canonical, so whitespace and field order do not affect the signature.
 std::string SignedRecordText(const std::string& name, ParsedJson record) {
   record.erase(std::string(backup::kKeyedDigestField));
   record.erase(std::string(kSchemaField));
@@ -35,7 +35,7 @@ std::string SignedRecordText(const std::string& name, ParsedJson record) {
 
 }  // namespace
 
-// A text of JSON is a text of YAML, too.
+// Returns JSON, which is also valid YAML.
 std::string FormatRetention(const config::RetentionConfig& retention) {
   Json rules = Json::array();
   for (const config::RetentionRule& rule : retention.rules) rules.push_back(RuleToJson(rule));

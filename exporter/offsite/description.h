@@ -1,10 +1,10 @@
-// The records with which a destination explains itself, in its directory `meta`:
+// The metadata records in a destination's `meta` directory:
 //
-//   description.<id>.json         whose destination it is, and the settings for a new machine
-//   marks.<backup>.<id>.json      the pins and the quarantine of a copy
+//   description.<id>.json         the owning cluster, and the settings for a replacement host
+//   marks.<backup>.<id>.json      the pins and quarantine state of a copy
 //
-// Each file is written once, and has a keyed digest. If several records are about one thing, the
-// highest sequence number counts, so no clock decides.
+// Each file is signed and never rewritten. Among records with the same subject, the highest
+// sequence number wins, so the result does not depend on clocks.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ namespace warden::offsite {
 
 using ClusterIds = std::set<std::uint64_t>;
 
-// The settings that a new machine needs. They have no secret.
+// The settings that a replacement host needs. They contain no secrets.
 struct SavedSettings {
   std::string cluster_name = {};
   std::vector<std::string> endpoints = {};
@@ -44,9 +44,10 @@ std::string FormatRetention(const config::RetentionConfig& retention);
 
 struct Description {
   std::int64_t sequence = 0;
-  std::vector<std::string> cluster_ids = {};  // all ids that the cluster has had, in hex
+  std::vector<std::string> cluster_ids = {};  // all IDs that the cluster has had, in hex
   SavedSettings settings = {};
-  // Is set by the reader. Only a record with the first key stays proven when old keys are removed.
+  // Set when the record is read. Only a record that is signed with the first key can still be
+  // verified after older keys are removed.
   backup::ManifestProof proof = backup::ManifestProof::kNoKey;
   bool is_signed = false;
   bool has_first_key = true;
@@ -61,26 +62,26 @@ struct MarksRecord {
   std::int64_t sequence = 0;
   std::string backup_id = {};
   Marks marks = {};
-  bool is_trusted = true;  // is set by the reader; other records can only add to a manifest
+  bool is_trusted = true;  // set on reading; untrusted records can only add marks
 
   void ListFields(RecordFields& fields);
 };
 
 struct DestinationRecords {
   std::vector<Description> descriptions = {};     // the newest last
-  std::map<std::string, MarksRecord> marks = {};  // by the id of the backup
+  std::map<std::string, MarksRecord> marks = {};  // by backup ID
   std::vector<std::string> files = {};            // the names in `meta`
   std::vector<std::string> unreadable = {};       // archived, forbidden, or over the size limit
   std::vector<std::string> damaged = {};
   std::map<std::string, std::vector<Marks>> history = {};  // all trusted versions of `marks`
 
-  // Takes the text of a file. A text that is not a record is left out.
+  // Parses one file of `meta`, and adds its record if it is valid.
   void Add(const std::string& name, std::string_view text, const DigestKeys& keys);
-  // The ids of each described cluster. A restored cluster and its origin are one cluster.
+  // The IDs of each described cluster. A restored cluster and its origin count as one cluster.
   std::vector<ClusterIds> ListClusters() const;
-  // The newest description of the cluster; nullptr: there is none.
+  // Returns the cluster's newest description, preferring verified ones, or nullptr.
   const Description* FindDescription(const ClusterIds& cluster) const;
-  // The marks of a copy whose manifest has `stored`.
+  // Returns a copy's current marks, given the `stored` ones from its manifest.
   Marks MarksOf(const std::string& backup_id, const Marks& stored) const;
   bool HasUnreadableMarks(const std::string& backup_id) const;
   // Also true if the latest record is damaged. The copy may then be pinned.
@@ -93,9 +94,9 @@ struct DestinationRecords {
 inline constexpr std::string_view kMetaName = "meta";
 inline constexpr std::string_view kDescriptionPrefix = "description.";
 inline constexpr std::string_view kMarksPrefix = "marks.";
-// The names of the records about a backup begin with this text.
+// The file name prefix of a backup's marks records.
 std::string MarksPrefix(const std::string& backup_id);
-// The text of the file with this name.
+// Returns the file's contents. The signature also covers `name`.
 std::string FormatSignedRecord(const std::string& name, Json record, const DigestKeys& keys);
 backup::ManifestProof ProveSignedRecord(const std::string& name, const ParsedJson& record,
                                         const DigestKeys& keys);

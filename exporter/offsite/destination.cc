@@ -19,23 +19,24 @@
 namespace warden::offsite {
 namespace {
 
-config::DestinationConfig Below(config::DestinationConfig destination, std::string_view folder) {
+config::DestinationConfig WithSubfolder(config::DestinationConfig destination,
+                                        std::string_view folder) {
   if (!folder.empty()) destination.remote = AsDirectory(destination.remote).append(folder);
   return destination;
 }
 
 Rclone FolderOf(const config::DestinationConfig& destination, std::string_view folder) {
-  return MakeRclone(Below(destination, folder));
+  return MakeRclone(WithSubfolder(destination, folder));
 }
 
-// The backup directory can be read-only for a reader, and a service can have no other directory.
+// A reader may be unable to write to the backup directory, and a service to any other, so try both.
 Result<std::unique_ptr<TemporaryDirectory>> MakeScratch(Files& files, const CopySource& source) {
   auto scratch = TemporaryDirectory::Create(files, ScratchDirectory());
   if (scratch.ok()) return scratch;
   return TemporaryDirectory::Create(files, source.directory / backup::kSpoolName);
 }
 
-using Texts = std::map<std::string, Result<std::string>>;  // by the names of the files
+using Texts = std::map<std::string, Result<std::string>>;  // by file name
 
 // Returns the records to read. The largest become errors in `texts` if the total is too large.
 std::vector<RemoteFile> ChooseRecordFiles(std::vector<RemoteFile> listed, Texts& texts) {
@@ -57,7 +58,7 @@ std::vector<RemoteFile> ChooseRecordFiles(std::vector<RemoteFile> listed, Texts&
   return chosen;
 }
 
-// Spares the start of two programs.
+// Reads the directory directly, which avoids starting rclone twice.
 Result<Texts> ReadFromShare(const std::string& remote, const Deadline& deadline) {
   const auto texts = std::make_shared<Texts>();
   const auto read = [texts, directory = Files::Path(remote) / kMetaName]() -> Status {
@@ -90,7 +91,7 @@ Result<Texts> ReadFromRemote(const Rclone& meta, const CopySource& source, Files
   for (const RemoteFile& file : chosen) {
     if (IsAboutDestination(failure.code())) break;
     Result<std::string> text = files.ReadAll(scratch->path() / file.name, kRecordBytesMax);
-    // A single read tells a file that was deleted just now from a file that may not be read.
+    // Reading the file separately distinguishes a recent deletion from a denied read.
     if (!text.ok() || text->size() != file.size_bytes) {
       text = failed_reads < kFailedReadsMax ? meta.Read(file.name, kRecordBytesMax, deadline)
                                             : Result<std::string>(failure);
@@ -167,7 +168,7 @@ Status Destination::Look(const Deadline& deadline) {
   return IsForbidden(read) ? Status() : read.WithContext("read the records of the destination");
 }
 
-ClusterIds Destination::ListRelatives(std::uint64_t cluster_id) const {
+ClusterIds Destination::ListRelatedIds(std::uint64_t cluster_id) const {
   ClusterIds ids = {cluster_id};
   const auto lineage = backup::Lineage::Load(files_, source_.directory)
                            .IgnoreError("without it, related clusters are refused as strangers");
@@ -191,19 +192,21 @@ Result<ClusterIds> Destination::ListCopiedClusters() const {
 }
 
 Result<ClusterIds> Destination::FindOwners(const Deadline& deadline) const {
-  // Earlier versions let clusters share a destination, and their copies must go on.
+  // Earlier versions let clusters share a destination, and their uploads must keep working.
   WARDEN_ASSIGN_OR_RETURN(ClusterIds owners, ListCopiedClusters());
   for (const ClusterIds& cluster : records_.ListClusters())
     owners.insert(cluster.begin(), cluster.end());
   if (!owners.empty() || !can_read_ || IsAbsent(config_, files_)) return owners;
-  const Result<CopiesThere> there = AskForCopies(config_, deadline);
-  if (there.status().code() == Code::kNotFound || IsRefused(there.status())) return owners;
-  WARDEN_RETURN_IF_ERROR(there.status());
-  if (there->newest) owners.insert(there->newest.value().manifest.cluster_id);
+  const Result<CopiesThere> remote_copies = AskForCopies(config_, deadline);
+  if (remote_copies.status().code() == Code::kNotFound || IsRefused(remote_copies.status()))
+    return owners;
+  WARDEN_RETURN_IF_ERROR(remote_copies.status());
+  if (remote_copies->newest) owners.insert(remote_copies->newest.value().manifest.cluster_id);
   return owners;
 }
 
-// Clusters from one template have one id. A machine that has copied here may change its key.
+// Clusters created from one template have the same ID, so the key must match too. A host that has
+// already uploaded here may change its key.
 Status Destination::CheckKeyOfOwner(const Deadline& deadline) const {
   const Description* owner = records_.FindDescription(earlier_owners_);
   backup::ManifestProof proof = owner == nullptr ? backup::ManifestProof::kNoKey : owner->proof;
@@ -226,9 +229,9 @@ Status Destination::CheckKeyOfOwner(const Deadline& deadline) const {
 
 Status Destination::CheckOwner(std::uint64_t cluster_id, const Deadline& deadline) {
   WARDEN_ASSIGN_OR_RETURN(const ClusterIds owners, FindOwners(deadline));
-  const ClusterIds relatives = ListRelatives(cluster_id);
+  const ClusterIds related_ids = ListRelatedIds(cluster_id);
   earlier_owners_ = owners;
-  std::erase_if(earlier_owners_, [&](std::uint64_t id) { return !relatives.contains(id); });
+  std::erase_if(earlier_owners_, [&](std::uint64_t id) { return !related_ids.contains(id); });
   if (owners.empty()) return {};
   if (!earlier_owners_.empty()) return CheckKeyOfOwner(deadline);
   const Description* owner = records_.FindDescription(owners);
@@ -250,7 +253,7 @@ Status Destination::WriteRecordFile(const std::string& prefix, const Json& recor
   WARDEN_ASSIGN_OR_RETURN(const auto scratch, MakeScratch(files_, source_));
   WARDEN_RETURN_IF_ERROR(WriteAtomically(files_, scratch->path() / name, text));
   WARDEN_RETURN_IF_ERROR(
-      SendParcel(Below(config_, kMetaName), files_, {scratch->path(), {name}}, deadline));
+      SendParcel(WithSubfolder(config_, kMetaName), files_, {scratch->path(), {name}}, deadline));
   records_.Add(name, text, keys_);
   return {};
 }
@@ -299,17 +302,17 @@ Status Destination::Adopt(std::uint64_t cluster_id, std::uint64_t origin,
     WARDEN_ASSIGN_OR_RETURN(ids, FindOwners(deadline));
   }
   const Description* newest = records_.FindDescription(ids);
-  // A signature on the settings of an unknown writer would prove what nothing has proven.
+  // Do not sign settings from an unauthenticated writer, which would make them look trustworthy.
   const bool keeps_settings = origin != 0 && newest != nullptr &&
                               (keys_.empty() || newest->proof == backup::ManifestProof::kProven);
   SavedSettings settings = keeps_settings ? newest->settings : source_.SettingsFor(config_);
   if (origin != 0 && !keeps_settings) {
-    // A reader does not know the configuration of the machine that has made the copies.
-    WARDEN_ASSIGN_OR_RETURN(const CopiesThere there, AskForCopies(config_, deadline));
-    settings.is_encrypted = !there.newest || there.newest->is_encrypted();
+    // A reader does not know the configuration of the host that uploaded the copies.
+    WARDEN_ASSIGN_OR_RETURN(const CopiesThere remote_copies, AskForCopies(config_, deadline));
+    settings.is_encrypted = !remote_copies.newest || remote_copies.newest->is_encrypted();
     settings.retention.clear();
   }
-  // Credentials that cannot read do not show the new description to the copier.
+  // With write-only credentials, the copier cannot read the new description, so record it locally.
   if (origin == 0 && !can_read_ && !ids.empty()) return Replace(cluster_id, *ids.begin(), deadline);
   ids.insert(cluster_id);
   return WriteDescription(std::move(ids), settings, deadline);
@@ -351,24 +354,24 @@ Result<ClusterIds> Destination::FindStrangers() const {
   const auto local =
       backup::SummaryCache::Of(files_, source_.directory)->Read(backup::Freshness::kNames);
   if (local.ok() && (*local)->newest_good)
-    own = ListRelatives((*local)->newest_good.value().cluster_id);
+    own = ListRelatedIds((*local)->newest_good.value().cluster_id);
   if (const Result<std::uint64_t> id = ParseId(source_.cluster); id.ok() && own.empty())
     own = {*id};
-  ClusterIds strangers;
+  ClusterIds foreign_ids;
   std::vector<std::string> names;
-  int meant = 0;
+  int matches = 0;
   const bool is_known = std::ranges::any_of(
       clusters, [&](const ClusterIds& cluster) { return ShareAnId(cluster, own); });
   for (const ClusterIds& cluster : clusters) {
     const std::string& name = trusted.FindDescription(cluster)->settings.cluster_name;
     names.push_back(ToSingleLine(name, 64) + " (" + FormatIds(cluster) + ")");
     if (is_known ? ShareAnId(cluster, own) : name == source_.cluster) {
-      ++meant;
+      ++matches;
     } else {
-      strangers.insert(cluster.begin(), cluster.end());
+      foreign_ids.insert(cluster.begin(), cluster.end());
     }
   }
-  if (is_known || meant == 1) return strangers;
+  if (is_known || matches == 1) return foreign_ids;
   return Status(Code::kFailedPrecondition,
                 config_.remote + " has the backups of several clusters: " + Join(names, " and "),
                 "choose one with --destination " + config_.remote + " --cluster ID");

@@ -1,5 +1,5 @@
-// A destination as a repository, for backups and for the archive. It knows its abilities, reads its
-// records (description.h), decides whether a cluster may write there, and adds records.
+// The repository at a destination, for backups and the archive. It reads and writes the metadata
+// records (description.h), and decides whether a cluster may write there.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace warden::offsite {
 
-// For one thread. `files` outlives the object.
+// Not thread-safe. `files` must outlive the object.
 class Destination {
  public:
   Destination(CopySource source, config::DestinationConfig config, Files& files);
@@ -21,10 +21,10 @@ class Destination {
   const config::DestinationConfig& config() const { return config_; }
   const CopySource& source() const { return source_; }
   Abilities abilities() const { return AbilitiesOf(config_); }
-  // Gives access to the files in a folder. kUnavailable: the disk that had the copies is not
-  // mounted, so a file would be written to another disk.
+  // Gives access to the files in a folder. Fails with kUnavailable if the disk with the copies is
+  // not mounted, because files would then be written to a different disk.
   Result<Rclone> Open(std::string_view folder) const;
-  // Open, Look and CheckOwner together. Without an id, the owner is not checked.
+  // Calls Open, Look and CheckOwner. Without an ID, the owner is not checked.
   Status Admit(std::optional<std::uint64_t> cluster_id, const Deadline& deadline);
 
   // Reads the records. Also succeeds if the credentials may not read; see can_read().
@@ -35,36 +35,36 @@ class Destination {
   const DigestKeys& keys() const { return keys_; }
   const DestinationRecords& records() const { return records_; }
 
-  // The following functions need a successful Look.
+  // The following functions require a successful Look.
 
-  // kFailedPrecondition: the destination belongs to another cluster or key; the message has the way
-  // out. A destination of an earlier version belongs to the cluster of its newest copy.
+  // Fails with kFailedPrecondition and a remedy if the destination belongs to another cluster or
+  // key. A destination without a description belongs to the cluster of its newest copy.
   Status CheckOwner(std::uint64_t cluster_id, const Deadline& deadline);
-  // Writes a description, unless one has this id and today's settings, and these have not changed
-  // on this machine. Call CheckOwner first.
+  // Writes a description, unless one already has this ID and the current settings, and
+  // `has_changed` is false. Call CheckOwner first.
   Status Describe(std::uint64_t cluster_id, bool has_changed, const Deadline& deadline);
   bool IsDescribed(std::uint64_t cluster_id) const;
   // Fails if the destination has no single owner that a cluster could replace.
   Status CheckCanAdopt() const;
   // Records that the cluster continues the cluster `origin`; with 0, the owner of the destination.
   Status Adopt(std::uint64_t cluster_id, std::uint64_t origin, const Deadline& deadline);
-  // The same for the machine that makes the copies, also if its credentials cannot read.
+  // Like Adopt, but on the uploading host. It also works with write-only credentials.
   Status Replace(std::uint64_t cluster_id, std::uint64_t origin, const Deadline& deadline);
   // Writes a record with a sequence number above `sequence` and all known numbers, and returns it.
   Result<MarksRecord> WriteMarks(const std::string& backup_id, const Marks& marks,
                                  std::int64_t sequence, const Deadline& deadline);
   Status RemoveMarks(const std::string& backup_id, const Deadline& deadline) const;
 
-  // Returns the ids of the other clusters that write here; readers leave their copies out. The own
-  // cluster is that of the backup directory, or has the configured name as its name or id.
-  // kFailedPrecondition: the destination has several clusters, and none is known to be meant.
+  // Returns the IDs of the other clusters that write here, whose copies readers skip. Our cluster
+  // is the one in the backup directory, or else the one whose name or ID is configured. Fails with
+  // kFailedPrecondition if the destination has several clusters and the choice is ambiguous.
   Result<ClusterIds> FindStrangers() const;
 
  private:
   Status ReadRecords(const Deadline& deadline);
-  // The ids that the backup directory knows to be of this cluster.
-  ClusterIds ListRelatives(std::uint64_t cluster_id) const;
-  // The clusters of the copies that this machine has made.
+  // The IDs that the backup directory links to this cluster through restores.
+  ClusterIds ListRelatedIds(std::uint64_t cluster_id) const;
+  // The cluster IDs of the copies that this host has uploaded.
   Result<ClusterIds> ListCopiedClusters() const;
   Status CheckKeyOfOwner(const Deadline& deadline) const;
   Result<ClusterIds> FindOwners(const Deadline& deadline) const;

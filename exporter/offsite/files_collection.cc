@@ -20,7 +20,8 @@ namespace {
 // Just under an hour, so that every hourly round includes the files.
 constexpr std::chrono::minutes kFilesListingPause{55};
 
-// For `status`, and in place of a listing if the credentials are write-only.
+// A local record of the uploaded files. `status` reads it, and it replaces the listing if the
+// credentials are write-only.
 struct CopiedFiles {
   std::string remote = {};
   Names names = {};
@@ -38,14 +39,14 @@ struct CopiedFiles {
   }
 };
 
-Files::Path CopiedFilesPath(const Files::Path& catalogue,
+Files::Path CopiedFilesPath(const Files::Path& backup_dir,
                             const config::DestinationConfig& destination) {
-  return catalogue / backup::kFilesName / (".copied." + destination.name);
+  return backup_dir / backup::kFilesName / (".copied." + destination.name);
 }
 
-Result<CopiedFiles> LoadCopiedFiles(Files& files, const Files::Path& catalogue,
+Result<CopiedFiles> LoadCopiedFiles(Files& files, const Files::Path& backup_dir,
                                     const config::DestinationConfig& destination) {
-  auto copied = LoadRecord<CopiedFiles>(files, CopiedFilesPath(catalogue, destination));
+  auto copied = LoadRecord<CopiedFiles>(files, CopiedFilesPath(backup_dir, destination));
   const Code code = copied.status().code();
   if (code == Code::kNotFound || code == Code::kDataLoss) return CopiedFiles();
   if (copied.ok() && copied->remote != destination.remote) return CopiedFiles();
@@ -113,11 +114,11 @@ class FilesCollection final : public Collection {
         unreadable.insert(version.id);
         continue;
       }
-      config::DestinationConfig below = round_.config();
-      below.remote = AsDirectory(below.remote).append(backup::kFilesName);
+      config::DestinationConfig files_destination = round_.config();
+      files_destination.remote = AsDirectory(files_destination.remote).append(backup::kFilesName);
       WARDEN_RETURN_IF_ERROR(WriteAtomically(round_.files(), scratch_ / name, *bytes));
-      WARDEN_RETURN_IF_ERROR(
-          SendParcel(below, round_.files(), {scratch_, {name}}, round_.Limit(bytes->size())));
+      WARDEN_RETURN_IF_ERROR(SendParcel(files_destination, round_.files(), {scratch_, {name}},
+                                        round_.Limit(bytes->size())));
       WARDEN_RETURN_IF_ERROR(round_.files().Remove(scratch_ / name));
       survey_.listing[name] = ObjectState::kVerified;
     }
@@ -234,15 +235,16 @@ Status ConvergeFiles(const Round& round, bool is_forced) {
   return converged.ok() ? saved : converged;
 }
 
-std::string DigestFileVersions(Files& files, const Files::Path& catalogue) {
-  const auto stems = ListIds(files, catalogue / backup::kFilesName, ".json");
+std::string DigestFileVersions(Files& files, const Files::Path& backup_dir) {
+  const auto stems = ListIds(files, backup_dir / backup::kFilesName, ".json");
   return stems.ok() ? Join(*stems, "/") : "unreadable";
 }
 
-Result<bool> IsFileVersionCopied(Files& files, const Files::Path& catalogue,
+Result<bool> IsFileVersionCopied(Files& files, const Files::Path& backup_dir,
                                  const config::DestinationConfig& destination,
                                  const FileVersion& version) {
-  WARDEN_ASSIGN_OR_RETURN(const CopiedFiles copied, LoadCopiedFiles(files, catalogue, destination));
+  WARDEN_ASSIGN_OR_RETURN(const CopiedFiles copied,
+                          LoadCopiedFiles(files, backup_dir, destination));
   return copied.Has(version);
 }
 

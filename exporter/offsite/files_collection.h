@@ -14,10 +14,10 @@ namespace warden::offsite {
 Status ConvergeFiles(const Round& round, bool is_forced);
 
 // Changes whenever a version is added or removed locally. Empty if there are none.
-std::string DigestFileVersions(Files& files, const Files::Path& catalogue);
+std::string DigestFileVersions(Files& files, const Files::Path& backup_dir);
 
 // Whether the last round left this version at the destination.
-Result<bool> IsFileVersionCopied(Files& files, const Files::Path& catalogue,
+Result<bool> IsFileVersionCopied(Files& files, const Files::Path& backup_dir,
                                  const config::DestinationConfig& destination,
                                  const FileVersion& version);
 

@@ -56,7 +56,8 @@ Result<HostRecord> DownloadHostRecord(const Round& round, const std::string& nam
   return record;
 }
 
-// A record that vanishes or goes back stays as it was last seen, so its copies remain protected.
+// If a record vanishes or is rolled back, its last known version stays in effect, so that its
+// copies remain protected.
 Status UpdateOtherHost(Round& round, const std::string& id, std::int64_t sequence) {
   std::vector<KnownHost>& others = round.hosts->others;
   auto host = std::ranges::find(others, id, &KnownHost::id);
@@ -105,7 +106,8 @@ Status ListHostRecords(Round& round, bool holds_lock) {
   return {};
 }
 
-// The others took over this host's copies long ago, and no longer list what they have pruned.
+// Whether the other hosts took over this host's copies so long ago that their records may no longer
+// list the deletions.
 bool WasForgotten(const Round& round) {
   const HostTable& hosts = *round.hosts;
   const auto is_own = [&](const std::string& name) { return name.starts_with(hosts.own.id); };
@@ -147,22 +149,22 @@ void SummarizeOtherHosts(const HostTable& hosts, Ledger& ledger) {
   }
 }
 
-Names ListRecentDeletions(const Round& round, const std::set<std::string>& doomed) {
+Names ListRecentDeletions(const Round& round, const std::set<std::string>& to_delete) {
   Names ids = round.hosts->own.record.pruned;
-  // A copy that is still there, or there again, can be lost like any other.
+  // A copy that still exists, or was uploaded again, is not pruned and can be lost like any other.
   std::erase_if(
-      ids, [&](const std::string& id) { return doomed.contains(id) || HasManifest(round, id); });
-  if (doomed.empty()) return ids;
+      ids, [&](const std::string& id) { return to_delete.contains(id) || HasManifest(round, id); });
+  if (to_delete.empty()) return ids;
   // A retired host's record still lists its copies, so their deletions must outlast it.
   std::ptrdiff_t excess = std::ssize(ids) - kPrunedIdsMax;
   std::erase_if(ids, [&](const std::string& id) {
     return round.hosts->FindOther(&HostRecord::uploaded, id) == nullptr && excess-- > 0;
   });
-  ids.insert(ids.end(), doomed.begin(), doomed.end());
+  ids.insert(ids.end(), to_delete.begin(), to_delete.end());
   return ids;
 }
 
-Result<HostRecord> DescribeThisHost(const Round& round, const std::set<std::string>& doomed) {
+Result<HostRecord> DescribeThisHost(const Round& round, const std::set<std::string>& to_delete) {
   const HostRecord& previous = round.hosts->own.record;
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr local, round.ReadLocal());
   WARDEN_ASSIGN_OR_RETURN(
@@ -174,17 +176,17 @@ Result<HostRecord> DescribeThisHost(const Round& round, const std::set<std::stri
       .cloned_from = previous.cloned_from,
       .is_paused = !backup::CheckRetentionMayDelete(round.files(), round.directory()).ok(),
       .chains = {chains.begin(), chains.end()},
-      .pruned = ListRecentDeletions(round, doomed),
+      .pruned = ListRecentDeletions(round, to_delete),
       .silence = previous.silence,
       .observed = previous.observed};
   for (const std::string& id : round.claims.uploaded) {
-    if (doomed.contains(id) || !HasManifest(round, id)) continue;
+    if (to_delete.contains(id) || !HasManifest(round, id)) continue;
     record.uploaded.insert(id);
     // It is damaged and waits for a new upload, so it must not displace another host's copy.
     if (!round.copies.contains(id)) record.held.insert(id);
   }
   for (const auto& [id, copy] : round.copies) {
-    if (doomed.contains(id)) continue;
+    if (to_delete.contains(id)) continue;
     if (IsHeldByThisHost(round, *local, copy)) record.held.insert(id);
     if (round.destination.source().may_offload && local->Find(id) != nullptr) {
       record.offloadable.insert(id);
@@ -211,8 +213,8 @@ void AddElapsedTime(const HostTable& hosts, WallTime now, HostRecord& record) {
 Status UploadHostRecord(Round& round, HostRecord record) {
   HostTable& hosts = *round.hosts;
   if (hosts.own.id.empty()) hosts.own.id = backup::MakeId(round.now(), std::random_device()());
-  // Saved first: a higher number at the destination must mean a clone, and the deletions must be
-  // announced later if a full destination refuses the record now.
+  // Save before uploading: a higher sequence number at the destination must imply a clone, and the
+  // deletions must be announced later if a full destination rejects the record now.
   ++hosts.own.sequence;
   hosts.is_published = false;
   hosts.own.record.pruned = record.pruned;
@@ -273,15 +275,15 @@ Status ReadHostRecords(Round& round, bool updates_cache) {
   return DropPrunedCopies(round, updates_cache);
 }
 
-Status PublishHostRecord(Round& round, const Names& doomed) {
+Status PublishHostRecord(Round& round, const Names& to_delete) {
   HostTable& hosts = *round.hosts;
   // Without retention, the credentials may not be allowed to remove earlier records.
   if (!round.listing || !round.config().retention) return {};
-  if (hosts.own.id.empty() && round.claims.uploaded.empty() && doomed.empty()) return {};
+  if (hosts.own.id.empty() && round.claims.uploaded.empty() && to_delete.empty()) return {};
   if (!ExpectsOtherHosts(round) && !Sharing(round).has_unrecorded_replica()) return {};
 
   WARDEN_ASSIGN_OR_RETURN(HostRecord record,
-                          DescribeThisHost(round, {doomed.begin(), doomed.end()}));
+                          DescribeThisHost(round, {to_delete.begin(), to_delete.end()}));
   if (!hosts.unlisted.ok()) {
     // Silence cannot be measured without a listing. The next record announces the deletions.
     hosts.own.record.pruned = std::move(record.pruned);
@@ -296,7 +298,7 @@ Status PublishHostRecord(Round& round, const Names& doomed) {
     WARDEN_RETURN_IF_ERROR(
         UploadHostRecord(round, std::move(record)).WithContext("publish this host's record"));
   }
-  if (!doomed.empty()) return SaveHostTable(round);
+  if (!to_delete.empty()) return SaveHostTable(round);
 
   const Status removed = RemoveObsoleteRecords(round);
   if (!removed.ok()) round.Warn("cannot remove obsolete host records", removed);

@@ -15,8 +15,8 @@ namespace {
 constexpr std::size_t kHostTableBytesMax = 8 * kHostRecordBytesMax;
 constexpr std::int64_t kHostSequenceMax = std::int64_t{1} << 50;
 
-Files::Path HostTablePath(const Files::Path& catalogue, const std::string& destination) {
-  return catalogue / backup::kClaimsName / (destination + ".hosts");
+Files::Path HostTablePath(const Files::Path& backup_dir, const std::string& destination) {
+  return backup_dir / backup::kClaimsName / (destination + ".hosts");
 }
 
 // Without a signing key, anyone can write a record, and its IDs end up in paths and messages.
@@ -66,9 +66,9 @@ void KnownHost::ListFields(RecordFields& fields) {
   fields("inherited", is_inherited);
 }
 
-Result<HostTable> HostTable::Load(Files& files, const Files::Path& catalogue,
+Result<HostTable> HostTable::Load(Files& files, const Files::Path& backup_dir,
                                   const std::string& destination) {
-  const Files::Path path = HostTablePath(catalogue, destination);
+  const Files::Path path = HostTablePath(backup_dir, destination);
   WARDEN_ASSIGN_OR_RETURN(const auto text, IfPresent(files.ReadAll(path, kHostTableBytesMax)));
   if (!text) return HostTable();
   return ParseRecord<HostTable>(*text)
@@ -76,9 +76,9 @@ Result<HostTable> HostTable::Load(Files& files, const Files::Path& catalogue,
       .value_or(HostTable());
 }
 
-Status HostTable::Save(Files& files, const Files::Path& catalogue,
+Status HostTable::Save(Files& files, const Files::Path& backup_dir,
                        const std::string& destination) const {
-  const Files::Path path = HostTablePath(catalogue, destination);
+  const Files::Path path = HostTablePath(backup_dir, destination);
   WARDEN_ASSIGN_OR_RETURN(const auto stored, IfPresent(files.ReadAll(path, kHostTableBytesMax)));
   if (!stored && own.id.empty() && others.empty()) return {};
   const std::string text = FormatRecord(WriteRecord(*this));

@@ -19,15 +19,16 @@
 
 namespace warden::offsite {
 
-// After this much silence, the others may prune a host's copies, except those it still relies on.
+// After this long without a new record, other hosts may prune a host's copies, except those that it
+// still relies on.
 inline constexpr std::chrono::days kHostRetiredAfter{7};
-// After this much, its record is removed, which releases those copies and its archive too.
+// After this long, its record is removed, which releases those copies and its archive too.
 inline constexpr std::chrono::days kHostForgottenAfter{30};
 inline constexpr std::size_t kHostRecordBytesMax = std::size_t{16} << 20;
 
 struct HostRecord {
   std::string name = {};         // only for messages
-  std::string policy = {};       // equal on hosts whose copies may replace each other; empty: none
+  std::string policy = {};       // equal on hosts with interchangeable copies; may be empty
   std::string cloned_from = {};  // its earlier ID, which it found another host using
   bool is_paused = false;        // it suspects that the cluster has lost data
   std::set<std::string> uploaded = {};
@@ -61,7 +62,7 @@ struct KnownHost {
 
 struct HostTable {
   KnownHost own = {};         // has no ID before the first attempt to publish
-  bool is_published = false;  // the destination has `own` as it is here
+  bool is_published = false;  // the destination has the current `own`
   std::optional<WallTime> renewed = {};
   std::vector<KnownHost> others = {};
   // Chains that ended before this time, and that no host lists, can be deleted.
@@ -73,9 +74,9 @@ struct HostTable {
   bool has_new_host = false;
 
   // A missing or damaged file gives an empty table.
-  static Result<HostTable> Load(Files& files, const Files::Path& catalogue,
+  static Result<HostTable> Load(Files& files, const Files::Path& backup_dir,
                                 const std::string& destination);
-  Status Save(Files& files, const Files::Path& catalogue, const std::string& destination) const;
+  Status Save(Files& files, const Files::Path& backup_dir, const std::string& destination) const;
 
   // The longest silence that any host has observed.
   Seconds SilenceOf(const KnownHost& host) const;

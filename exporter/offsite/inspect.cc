@@ -11,7 +11,7 @@
 namespace warden::offsite {
 namespace {
 
-// Each read of a copy starts programs, so a small copy counts with this size.
+// Each read starts rclone processes, so even a small copy uses this much of the budget.
 constexpr std::uint64_t kReadBytesMin = std::uint64_t{16} << 20;
 
 Status MissingCopy() {
@@ -42,7 +42,7 @@ Status CompareWithListing(const backup::Brief& copy, const SizesByName& sizes) {
   return has_size ? Status() : Status(Code::kDataLoss, "has another size");
 }
 
-// The comparison needs no key, so a wrong key on this machine never makes a good copy look damaged.
+// The comparison needs no key, so a wrong key on this host never makes a good copy look damaged.
 Status CheckCopy(const backup::Manifest& record, const config::DestinationConfig& destination,
                  bool reads_file, const Deadline& deadline) {
   const Rclone rclone = MakeRclone(destination);
@@ -112,7 +112,7 @@ Result<CopyInspection> InspectCopies(const CopySource& source,
     WARDEN_ASSIGN_OR_RETURN(const auto record, IfPresent(store.Find(copy->id)));
     if (!record) continue;
     const Status checked = CheckCopy(*record, destination, true, deadline);
-    // An object store may have moved one copy into a class of storage that cannot be read at once.
+    // One unreadable copy is not an outage: it may be in an archival storage class.
     if (IsAboutDestination(checked.code())) return checked;
     const bool is_read = checked.ok() || checked.code() == Code::kDataLoss;
     inspection.read += is_read ? 1 : 0;

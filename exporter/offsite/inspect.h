@@ -1,4 +1,4 @@
-// Compares the records of this machine with the copies that a destination really has.
+// Compares this host's cached manifests with the copies that a destination actually has.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +17,11 @@ inline constexpr ErrorReason kCopyMissing{"copy_missing"};
 Status CompareWithListing(const backup::Brief& copy, const SizesByName& sizes);
 
 struct InspectOptions {
-  // All copies are compared with the listing. So many bytes are also read, beginning with the copy
-  // after this id.
+  // Every copy is compared with the listing. In addition, up to `bytes_max` are downloaded and
+  // verified, starting with the copy that follows `after`.
   std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();
   std::string after = {};
-  // Otherwise, other hosts may have pruned their copies since the last round.
+  // If false, other hosts may have pruned their copies since the last round.
   bool is_cache_current = false;
 };
 
@@ -33,7 +33,7 @@ struct CopyFault {
 
 struct CopyInspection {
   std::size_t listed = 0;
-  std::size_t unknown = 0;    // are there without a record here
+  std::size_t unknown = 0;    // listed at the destination, but not in the local cache
   std::size_t unclaimed = 0;  // see claims.h
   std::size_t read = 0;
   std::uint64_t read_bytes = 0;
@@ -41,15 +41,15 @@ struct CopyInspection {
   std::vector<CopyFault> faults = {};
 };
 
-// Changes nothing. Fails if the destination cannot be listed or read; with kPermissionDenied if
-// it has the copies, but gives neither an older nor the newest one.
+// Changes nothing. Fails if the destination cannot be listed or read. The code is kPermissionDenied
+// if the copies are listed, but neither a sampled one nor the newest can be downloaded.
 Result<CopyInspection> InspectCopies(const CopySource& source,
                                      const config::DestinationConfig& destination,
                                      const InspectOptions& options, Files& files,
                                      const Deadline& deadline);
 
-// Reads the manifest of a recorded copy and, with `reads_file`, its file. kDataLoss: the copy is
-// wrong; the message continues "the copy".
+// Verifies a copy's manifest against `record`, and its file too if `reads_file`. kDataLoss means
+// that the copy is missing or damaged, and its message completes the phrase "the copy ...".
 Status CheckCopy(const backup::Manifest& record, const config::DestinationConfig& destination,
                  bool reads_file, const Deadline& deadline);
 

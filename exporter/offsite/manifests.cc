@@ -8,7 +8,7 @@
 namespace warden::offsite {
 namespace {
 
-// On each side of a state. The nearest copy can be in quarantine.
+// How many copies to choose on each side of the target, because the nearest may be quarantined.
 constexpr std::size_t kNeighbours = 3;
 constexpr std::size_t kProbes = 32;
 constexpr std::uint64_t kUsualManifestBytes = 4'096;

@@ -14,13 +14,13 @@
 
 namespace warden::offsite {
 
-// The state that a restore wants; with neither field, the newest state.
+// The recovery target. If neither field is set, it is the newest state.
 struct CopySearch {
   std::optional<std::int64_t> revision = {};
   std::optional<WallTime> time = {};
 };
 
-// For one thread. All references outlive it.
+// Not thread-safe. All references must outlive the object.
 class RemoteManifests {
  public:
   // Downloads into a new directory in `scratch`.
@@ -30,12 +30,13 @@ class RemoteManifests {
         scratch_(std::move(scratch)),
         deadline_(std::move(deadline)) {}
 
-  // After a failure, Read asks for each manifest by itself, and finds the cause.
+  // If the batch fails, Read downloads each manifest separately and reports the error.
   void Prefetch(const std::vector<std::string>& ids, const ByteProgress& progress = {});
-  // Fails as Rclone::Read.
+  // Returns the same errors as Rclone::Read.
   Result<std::string> Read(const std::string& id) const;
-  // Chooses the newest copies, and the copies on both sides of the state. `ids` and the result
-  // begin with the newest. The choice is a guess, so the caller must be able to read all manifests.
+  // Chooses the newest copies, and those on both sides of the target. `ids` and the result are
+  // newest first. The choice is a heuristic, so the caller must be able to fall back to all
+  // manifests.
   std::vector<std::string> Choose(const std::vector<std::string>& ids, const CopySearch& search);
 
  private:

@@ -4,11 +4,11 @@
 
 namespace warden::offsite {
 
-const backup::Brief* FindLastCopyOfOthers(const Round& round, std::uint64_t heir) {
+const backup::Brief* FindLastCopyOfOthers(const Round& round, std::uint64_t new_cluster_id) {
   if (!round.listing) return nullptr;
   for (auto each = round.copies.rbegin(); each != round.copies.rend(); ++each) {
     const backup::Brief& copy = each->second;
-    if (copy.cluster_id == heir || !copy.verified() || copy.is_assembled) continue;
+    if (copy.cluster_id == new_cluster_id || !copy.verified() || copy.is_assembled) continue;
     if (round.CheckListed(copy).ok()) return &copy;
   }
   return nullptr;

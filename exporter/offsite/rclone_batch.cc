@@ -1,4 +1,4 @@
-// The part of Rclone that handles many files with one call.
+// The Rclone methods that handle many files in one call.
 #include <system_error>
 #include <utility>
 
@@ -11,7 +11,7 @@
 namespace warden::offsite {
 namespace {
 
-// One call downloads at most so much, so that progress can be shown between the calls.
+// Downloads are split into batches, so that progress can be reported between them.
 constexpr std::size_t kBatchFilesMax = 500;
 constexpr std::uint64_t kBatchBytesMax = std::uint64_t{64} << 20;
 constexpr std::size_t kPlacedBytesMax = std::size_t{1} << 30;
@@ -72,7 +72,7 @@ Status Rclone::DownloadAll(const std::vector<RemoteFile>& files,
 Status Rclone::UploadAll(const std::filesystem::path& directory,
                          const std::vector<std::string>& paths, const Deadline& deadline) const {
   if (!options_.remote.starts_with('/')) {
-    // --no-check-dest spares a look at what is there, which takes the right to read.
+    // --no-check-dest skips the check for existing files, which would need read permission.
     return CallWith(paths,
                     {"copy", directory.string(), AsDirectory(options_.remote), "--no-check-dest",
                      "--no-traverse"},

@@ -14,7 +14,7 @@ constexpr std::size_t kRcloneConfigBytesMax = std::size_t{1} << 20;
 
 std::vector<std::string> CommonArguments(const std::filesystem::path& config_file) {
   std::vector<std::string> arguments = {
-      // Nobody could answer a prompt.
+      // Nobody could respond to a prompt.
       "--ask-password=false",
       // Callers retry whole operations, with a backoff.
       "--retries=1", "--low-level-retries=3", "--contimeout=30s", "--timeout=1m",
@@ -50,9 +50,9 @@ std::vector<std::string> RcloneEnvironment(const RemoteOptions& options) {
   // Building the tables for its terminal UI takes nearly half of a short call.
   variables["TCELL_MINIMIZE"] = "1";
   // Without these checks of the bucket and of new objects, an upload needs only PutObject.
-  for (const char* spared : {"S3_NO_CHECK_BUCKET", "S3_NO_HEAD", "GCS_NO_CHECK_BUCKET",
+  for (const char* option : {"S3_NO_CHECK_BUCKET", "S3_NO_HEAD", "GCS_NO_CHECK_BUCKET",
                              "AZUREBLOB_NO_CHECK_CONTAINER"}) {
-    variables["RCLONE_" + std::string(spared)] = "true";
+    variables["RCLONE_" + std::string(option)] = "true";
   }
   std::vector<std::string> assignments;
   assignments.reserve(variables.size());

@@ -1,5 +1,5 @@
-// Moving to another destination: copies what the daemon cannot upload, because it has no local
-// file. archive/relocate.h does the same for the archive.
+// Migrates to another destination by copying the backups that the daemon cannot upload, because
+// they have no local file. archive/relocate.h does the same for the archive.
 #pragma once
 
 #include <cstddef>

@@ -46,7 +46,7 @@ Status AddUncached(Round& round, const ListOptions& options) {
   // Once other hosts' manifests are cached, the claims should no longer depend on the cache.
   if (options.updates_cache) WARDEN_RETURN_IF_ERROR(round.store.SaveClaims(round.claims));
   std::ranges::reverse(ids);
-  WARDEN_ASSIGN_OR_RETURN(const ClusterIds strangers, round.destination.FindStrangers());
+  WARDEN_ASSIGN_OR_RETURN(const ClusterIds foreign_ids, round.destination.FindStrangers());
   const Rclone rclone = MakeRclone(round.config());
   const Files::Path scratch =
       options.updates_cache ? round.directory() / backup::kSpoolName : ScratchDirectory();
@@ -61,7 +61,7 @@ Status AddUncached(Round& round, const ListOptions& options) {
       round.rejected[id] = copy.error();
       continue;
     }
-    if (strangers.contains(copy->manifest.cluster_id)) {
+    if (foreign_ids.contains(copy->manifest.cluster_id)) {
       round.rejected[id] = {Code::kFailedPrecondition, "it belongs to another cluster"};
       continue;
     }

@@ -1,4 +1,4 @@
-// Tests a destination with a small file that takes the same path as a backup, there and back.
+// Tests a destination by uploading and restoring a small file in the same way as a backup.
 #pragma once
 
 #include <optional>

@@ -15,10 +15,10 @@ namespace {
 
 constexpr Seconds kPingTime{10};
 constexpr Milliseconds kStopPoll{50};
-// An access that does not hang ends by itself at its deadline, and removes its files.
+// An access that is not hanging needs this time after its deadline to stop and remove its files.
 constexpr Seconds kCleanupTime{3};
 
-// The accesses that were left behind. With them, a directory that hangs costs only a few threads.
+// Tracks the abandoned accesses, so that a hanging directory costs only a few threads.
 class HungAccesses {
  public:
   void Add(const std::string& directory, std::future<Status> access) {
@@ -38,7 +38,7 @@ class HungAccesses {
   std::map<std::string, std::future<Status>> accesses_ WARDEN_GUARDED_BY(mutex_);
 };
 
-Status NoAnswer(const std::string& directory) {
+Status ShareNotResponding(const std::string& directory) {
   return {Code::kUnavailable, directory + " is not responding",
           "if it is a mounted share, check its server", kRemoteUnreachable};
 }
@@ -48,7 +48,7 @@ Status NoAnswer(const std::string& directory) {
 Status AccessShare(const std::string& directory, std::function<Status()> access,
                    const Deadline& deadline) {
   static HungAccesses hung;
-  if (hung.Has(directory)) return NoAnswer(directory);
+  if (hung.Has(directory)) return ShareNotResponding(directory);
   std::packaged_task<Status()> task(std::move(access));
   std::future<Status> result = task.get_future();
   std::thread thread = [&] {
@@ -64,7 +64,7 @@ Status AccessShare(const std::string& directory, std::function<Status()> access,
     thread.detach();
     hung.Add(directory, std::move(result));
     return deadline.stop.stop_requested() ? Status(Code::kCancelled, "cancelled")
-                                          : NoAnswer(directory);
+                                          : ShareNotResponding(directory);
   }
   thread.join();
   return result.get();
@@ -72,8 +72,8 @@ Status AccessShare(const std::string& directory, std::function<Status()> access,
 
 Status PingShare(const std::string& remote, const std::stop_token& stop) {
   if (!remote.starts_with('/')) return {};
-  const auto ask = [remote] { return AwaitFileSystem(remote); };
-  return AccessShare(remote, ask, {.at = SystemClock().Steady() + kPingTime, .stop = stop});
+  const auto ping = [remote] { return AwaitFileSystem(remote); };
+  return AccessShare(remote, ping, {.at = SystemClock().Steady() + kPingTime, .stop = stop});
 }
 
 }  // namespace warden::offsite

@@ -1,5 +1,5 @@
-// A mounted share whose server is gone blocks every system call, and nothing can interrupt such a
-// call. So an access to a directory at a destination runs in a thread that can be left behind.
+// If the server of a network share is down, system calls on it block and cannot be interrupted. So
+// each access to a destination directory runs in a thread that can be abandoned.
 #pragma once
 
 #include <functional>
@@ -11,13 +11,13 @@
 
 namespace warden::offsite {
 
-// Runs `access`, which must own everything that it uses. kUnavailable: it has not ended in time, or
-// an earlier access to the directory still hangs.
+// Runs `access`, which must own everything that it uses. Fails with kUnavailable if it times out,
+// or if an earlier access to the directory is still hanging.
 Status AccessShare(const std::string& directory, std::function<Status()> access,
                    const Deadline& deadline);
 
-// Asks the file system of a destination for an answer, for some seconds. Succeeds if the remote is
-// not a directory of this machine, and if the directory is missing.
+// Waits a few seconds for the destination's file system to respond. Also succeeds if the remote is
+// not a local path, or if the directory is missing.
 Status PingShare(const std::string& remote, const std::stop_token& stop = {});
 
 }  // namespace warden::offsite

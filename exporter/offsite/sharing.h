@@ -53,7 +53,7 @@ class Sharing {
  private:
   const backup::Brief* FindNewestOf(const KnownHost& host) const;
   bool FitsOwnHistory(const backup::Brief& copy) const;
-  std::string FindDoubt() const;
+  std::string FindUncertainty() const;
   std::string ExplainSeparation(const KnownHost& host) const;
   std::optional<WallTime> FindAbandonmentTime() const;
 
@@ -65,7 +65,7 @@ class Sharing {
   std::vector<const backup::Brief*> unrecorded_;
   std::string newest_unrecorded_;
   bool has_unrecorded_replica_ = false;
-  std::string doubt_;  // why each host applies the rules to its own uploads only
+  std::string uncertainty_;  // why each host applies the rules to its own uploads only
   std::map<const KnownHost*, std::string> separations_;
 };
 

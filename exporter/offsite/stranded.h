@@ -1,4 +1,4 @@
-// Remembers which backups stay behind at a location that is no longer configured.
+// Tracks the backups that remain at a location that is no longer configured.
 #pragma once
 
 #include <string>

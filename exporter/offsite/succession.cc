@@ -49,7 +49,7 @@ Status CompareWithCopy(const Round& round, const backup::Manifest& first,
   // A restored cluster that starts empty gets its original ID back.
   const ClusterIds later = ListLaterIds(round.destination.records(), first.cluster_id);
   if (!later.contains(copy.cluster_id)) return {};
-  // A host that knows about the restore has seen for itself whether it was undone.
+  // A host that knows about the restore has already checked whether it was undone.
   WARDEN_ASSIGN_OR_RETURN(const auto lineage, backup::Lineage::Load(files, directory));
   if (lineage.AreRelated(first.cluster_id, copy.cluster_id)) return {};
 
@@ -124,17 +124,17 @@ Status CompareWithEarlierHost(const Round& round, const backup::Summary& local, 
   const auto is_not_earlier = [&](const std::string& id) {
     return id >= state.uncompared || round.claims.uploaded.contains(id);
   };
-  Result<CopiesThere> there = CopiesThere();
+  Result<CopiesThere> remote_copies = CopiesThere();
   if (!round.destination.records().files.empty()) {
-    there = AskForCopies(round.config(), round.Limit(), is_not_earlier);
+    remote_copies = AskForCopies(round.config(), round.Limit(), is_not_earlier);
   }
-  if (there.ok() && there->newest) {
+  if (remote_copies.ok() && remote_copies->newest) {
     // By now, newer backups may have passed the revision of the earlier copies.
     WARDEN_ASSIGN_OR_RETURN(const auto first, IfPresent(round.store.Find(state.uncompared)));
-    WARDEN_RETURN_IF_ERROR(
-        CompareWithCopy(round, first.value_or(*local.newest_good), there->newest->manifest));
+    WARDEN_RETURN_IF_ERROR(CompareWithCopy(round, first.value_or(*local.newest_good),
+                                           remote_copies->newest->manifest));
   }
-  const Status unread = there.ok() ? there->unread : there.error();
+  const Status unread = remote_copies.ok() ? remote_copies->unread : remote_copies.error();
   if (unread.ok()) {
     state.uncompared.clear();
   } else {

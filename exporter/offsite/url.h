@@ -1,4 +1,4 @@
-// Destinations as people type them.
+// Parses destinations as users type them.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ namespace warden::offsite {
 inline bool IsUrl(std::string_view remote) {
   return config::SchemeOf(remote) != config::StorageScheme::kNone;
 }
-// The value of `remote` for a directory, a remote or a URL as people type them.
+// Converts a directory, an rclone remote or a URL to the value of the `remote` setting.
 std::string RemoteOfUrl(const std::string& text);
 // The remote up to its first path separator, such as "s3://bucket".
 std::string BucketOf(const std::string& remote);

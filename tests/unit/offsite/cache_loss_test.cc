@@ -71,7 +71,7 @@ class CacheLossTest : public CopiesTest {
   std::vector<backup::Manifest> local_;
 };
 
-TEST_F(CacheLossTest, LosesNothingAndChangesNoAnswer) {
+TEST_F(CacheLossTest, LosesNoCopyAndChangesNoPinOrRetentionDecision) {
   source_.manifest_key_file = dir_.Write("key", "a key that is long enough\n");
   KeepLast(2);
   config::DestinationConfig control = destination_;

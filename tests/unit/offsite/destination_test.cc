@@ -1,4 +1,4 @@
-// A destination as a repository: whose it is, its pins, and the checks of its copies.
+// Tests a destination's ownership, its pins and the verification of its copies.
 #include "exporter/offsite/destination.h"
 
 #include <gtest/gtest.h>
@@ -28,17 +28,17 @@ class DestinationTest : public CopiesTest {
     source_.manifest_key_file = dir_.Write("key", "a key that is long enough\n");
   }
 
-  void MoveToMachine(const std::string& name) { source_.directory = dir_ / name; }
+  void SwitchToHost(const std::string& name) { source_.directory = dir_ / name; }
   backup::Manifest StoreOf(std::uint64_t cluster_id, int n) {
     backup::Manifest manifest = Store(n);
     manifest.cluster_id = cluster_id;
     EXPECT_TRUE(backup::WriteManifest(posix_, source_.directory, manifest).ok());
     return manifest;
   }
-  Destination Look() {
-    Destination there(source_, destination_, posix_);
-    EXPECT_EQ(there.Look(Patience()).message(), "");
-    return there;
+  Destination OpenDestination() {
+    Destination opened(source_, destination_, posix_);
+    EXPECT_EQ(opened.Look(Patience()).message(), "");
+    return opened;
   }
   void CopyAnHourLater() {
     clock_.Advance(Seconds(3600));
@@ -55,55 +55,56 @@ TEST_F(DestinationTest, IsDescribedOnceWithASignature) {
   ASSERT_TRUE(Copy().ok());
   Store(2);
   CopyAnHourLater();
-  const DestinationRecords records = Look().records();
+  const DestinationRecords records = OpenDestination().records();
   ASSERT_EQ(records.descriptions.size(), 1U);
   EXPECT_EQ(records.descriptions[0].Ids(), ClusterIds{first.cluster_id});
   EXPECT_EQ(records.descriptions[0].proof, backup::ManifestProof::kProven);
   EXPECT_EQ(records.descriptions[0].settings, source_.SettingsFor(destination_));
 }
 
-TEST_F(DestinationTest, HasTheSettingsOfTodayAlsoIfTheyWereChangedBack) {
+TEST_F(DestinationTest, RecordsTheCurrentSettingsEvenAfterARevert) {
   Store(1);
   for (const int count : {3, 5, 3}) {
     KeepLast(count);
     ASSERT_TRUE(Copy().ok());
   }
-  EXPECT_EQ(Look().records().descriptions.back().settings, source_.SettingsFor(destination_));
+  EXPECT_EQ(OpenDestination().records().descriptions.back().settings,
+            source_.SettingsFor(destination_));
 }
 
-TEST_F(DestinationTest, APinOfOneMachineLeavesTheQuarantineOfAnother) {
+TEST_F(DestinationTest, APinFromOneHostKeepsAQuarantineFromAnother) {
   const std::string id = Store(1).id;
   ASSERT_TRUE(Copy().ok());
-  MoveToMachine("second");
+  SwitchToHost("second");
   ASSERT_TRUE(Rebuild({.unproven = Unproven::kAccept}).ok());
   ASSERT_TRUE(Fetch(id, {.unproven = Unproven::kAccept}).ok());
-  MoveToMachine("backups");
+  SwitchToHost("backups");
   ASSERT_TRUE(backup::ChangeManifest(posix_, source_.directory, id, [](backup::Manifest& each) {
                 each.quarantined = "the voters have other data";
               }).ok());
   ASSERT_TRUE(Copy().ok());
-  MoveToMachine("second");
+  SwitchToHost("second");
   ASSERT_TRUE(backup::Pin(posix_, source_.directory, id, {.by = "manual"}).ok());
   ASSERT_TRUE(Copy().ok());
-  const Marks marks = Look().records().MarksOf(id, {});
+  const Marks marks = OpenDestination().records().MarksOf(id, {});
   EXPECT_TRUE(marks.IsPinned(clock_.Now()));
   EXPECT_NE(marks.quarantined, "");
 }
 
-TEST_F(DestinationTest, ANewMachineCanUnpinAFetchedBackupAtOnce) {
+TEST_F(DestinationTest, ANewHostCanUnpinAFetchedBackupImmediately) {
   const std::string id = Store(1).id;
   ASSERT_TRUE(Copy().ok());
   ASSERT_TRUE(backup::Pin(posix_, source_.directory, id, {.by = "manual"}).ok());
   ASSERT_TRUE(Copy().ok());
-  MoveToMachine("second");
+  SwitchToHost("second");
   ASSERT_TRUE(Rebuild({.unproven = Unproven::kAccept}).ok());
   ASSERT_TRUE(Fetch(id, {.unproven = Unproven::kAccept}).ok());
   ASSERT_TRUE(backup::Unpin(posix_, source_.directory, id).ok());
   ASSERT_TRUE(Copy().ok());
-  EXPECT_FALSE(Look().records().MarksOf(id, {}).IsPinned(clock_.Now()));
+  EXPECT_FALSE(OpenDestination().records().MarksOf(id, {}).IsPinned(clock_.Now()));
 }
 
-TEST_F(DestinationTest, WhatAnEmptiedDestinationRestoresIsUnknown) {
+TEST_F(DestinationTest, AnEmptiedDestinationCountsAsUnreadable) {
   Store(1);
   ASSERT_TRUE(Copy().ok());
   EXPECT_TRUE(TheStore().ReadLedger().can_read);
@@ -118,33 +119,33 @@ TEST_F(DestinationTest, RefusesAnotherClusterUntilItIsAdopted) {
   ASSERT_TRUE(Copy().ok());
   for (const bool is_described : {true, false}) {
     if (!is_described) std::filesystem::remove_all(dir_ / "far" / "meta");
-    MoveToMachine(is_described ? "staging" : "other");
+    SwitchToHost(is_described ? "staging" : "other");
     StoreOf(kStaging, 2);
     EXPECT_NE(Copy().message().find("backup adopt --destination far"), std::string::npos);
     EXPECT_EQ(WholeCopies(), Ids{owner.id});
   }
-  ASSERT_TRUE(Look().Adopt(kStaging, 0, Patience()).ok());
+  ASSERT_TRUE(OpenDestination().Adopt(kStaging, 0, Patience()).ok());
   EXPECT_EQ(Copy().message(), "");
-  EXPECT_EQ(Look().records().ListClusters().size(), 1U);
+  EXPECT_EQ(OpenDestination().records().ListClusters().size(), 1U);
 }
 
 TEST_F(DestinationTest, PinsTheLastCopyOfAHistoryThatOnlyTheDestinationHas) {
   Store(1);
   const backup::Manifest last = Store(2);
   ASSERT_TRUE(Copy().ok());
-  MoveToMachine("staging");
+  SwitchToHost("staging");
   StoreOf(kStaging, 3);
   metrics::Instruments instruments;
   Result<Round> round =
-      ReadDestination(source_, Look().config(), {}, {{}, instruments}, Patience());
+      ReadDestination(source_, OpenDestination().config(), {}, {{}, instruments}, Patience());
   ASSERT_TRUE(round.ok()) << round.status().message();
   const backup::Brief* copy = FindLastCopyOfOthers(*round, kStaging);
   ASSERT_NE(copy, nullptr);
   ASSERT_TRUE(PinCopy(*round, *copy, backup::MakeOldHistoryPin(clock_.Now())).ok());
 
-  ASSERT_TRUE(Look().Adopt(kStaging, 0, Patience()).ok());
+  ASSERT_TRUE(OpenDestination().Adopt(kStaging, 0, Patience()).ok());
   ASSERT_EQ(Copy().message(), "");
-  const Marks marks = Look().records().MarksOf(last.id, {});
+  const Marks marks = OpenDestination().records().MarksOf(last.id, {});
   EXPECT_TRUE(marks.IsPinned(clock_.Now() + std::chrono::days(29)));
   EXPECT_FALSE(marks.IsPinned(clock_.Now() + std::chrono::days(31)));
 }
@@ -152,7 +153,7 @@ TEST_F(DestinationTest, PinsTheLastCopyOfAHistoryThatOnlyTheDestinationHas) {
 TEST_F(DestinationTest, RefusesTheSameIdWithAnotherKey) {
   const backup::Manifest owner = Store(1);
   ASSERT_TRUE(Copy().ok());
-  MoveToMachine("staging");
+  SwitchToHost("staging");
   source_.manifest_key_file = dir_.Write("staging.key", "the key of another installation\n");
   Store(2);
   EXPECT_TRUE(testing::HasParts(Copy().message(), {"backup adopt --destination far"}));
@@ -167,19 +168,20 @@ TEST_F(DestinationTest, AcceptsARestoredCluster) {
                   .ok());
   StoreOf(kStaging, 2);
   EXPECT_EQ(Copy().message(), "");
-  EXPECT_EQ(Look().records().ListClusters().at(0), (ClusterIds{first.cluster_id, kStaging}));
+  EXPECT_EQ(OpenDestination().records().ListClusters().at(0),
+            (ClusterIds{first.cluster_id, kStaging}));
 }
 
 TEST_F(DestinationTest, AReaderDoesNotChooseBetweenTwoClusters) {
   const backup::Manifest owner = Store(1);
   ASSERT_TRUE(Copy().ok());
-  // Credentials that cannot read see nothing of the owner.
+  // Simulate write-only credentials, which cannot see the owner.
   std::filesystem::rename(dir_ / "far", dir_ / "hidden");
-  MoveToMachine("staging");
+  SwitchToHost("staging");
   StoreOf(kStaging, 2);
   ASSERT_TRUE(Copy().ok());
   std::filesystem::copy(dir_ / "hidden", dir_ / "far", std::filesystem::copy_options::recursive);
-  MoveToMachine("new");
+  SwitchToHost("new");
   std::vector<std::string> refused;
   const auto newest = [&] {
     return AskForNewest(source_, destination_, Unproven::kRefuse, posix_, Patience(), refused);
@@ -189,33 +191,33 @@ TEST_F(DestinationTest, AReaderDoesNotChooseBetweenTwoClusters) {
   EXPECT_EQ(newest()->manifest.id, owner.id);
 }
 
-TEST_F(DestinationTest, APinCountsForTheRetentionOfAnotherMachine) {
+TEST_F(DestinationTest, RetentionRespectsAPinFromAnotherHost) {
   KeepLast(1);
   const std::string pinned = Store(1).id;
   ASSERT_TRUE(Copy().ok());
   ASSERT_TRUE(backup::Pin(posix_, source_.directory, pinned, {.by = "manual"}).ok());
   ASSERT_TRUE(Copy().ok());
-  MoveToMachine("new");
+  SwitchToHost("new");
   ASSERT_TRUE(Rebuild().ok());
   const std::string second = Store(2).id;
   ASSERT_TRUE(Copy().ok());
   EXPECT_EQ(WholeCopies(), (Ids{second, pinned}));
-  MoveToMachine("backups");
+  SwitchToHost("backups");
   ASSERT_TRUE(backup::Unpin(posix_, source_.directory, pinned).ok());
   // With retention, this host would announce that it is back and manages its own copies.
   destination_.retention.reset();
   ASSERT_TRUE(Copy().ok());
   KeepLast(1);
-  MoveToMachine("new");
+  SwitchToHost("new");
   CopyAnHourLater();
   EXPECT_EQ(WholeCopies(), Ids{second});
 }
 
-TEST_F(DestinationTest, AReaderHandsNoCopyToTheRetention) {
+TEST_F(DestinationTest, AReaderDoesNotPutCopiesUnderRetention) {
   KeepLast(1);
   const std::string earlier = Store(1).id;
   ASSERT_TRUE(Copy().ok());
-  MoveToMachine("new");
+  SwitchToHost("new");
   ASSERT_TRUE(Rebuild({.hands_to_retention = false}).ok());
   const std::string own = Store(2).id;
   ASSERT_TRUE(Copy().ok());
@@ -239,11 +241,11 @@ TEST_F(DestinationTest, AReplacementHostPrunesOnlyTheHistoryThatItContinues) {
   const backup::Manifest original = *TheStore().Find(last);
   backup::Manifest other_data = original;
   other_data.stored->last_writes = "the same cluster ID and revision, but other writes";
-  backup::Sign(other_data, Look().keys());
+  backup::Sign(other_data, OpenDestination().keys());
   ASSERT_TRUE(backup::WriteManifest(posix_, dir_ / "far", other_data).ok());
 
   KeepLast(1);
-  MoveToMachine("new");
+  SwitchToHost("new");
   const std::string own = store_at(4, testing::kDatabaseRevision);
   ASSERT_EQ(Copy().message(), "");
   EXPECT_EQ(WholeCopies().size(), 4U);
@@ -257,9 +259,9 @@ TEST_F(DestinationTest, AReplacementHostPrunesOnlyTheHistoryThatItContinues) {
   }
 }
 
-TEST_F(DestinationTest, PruneExplainsEachHoldAndDeletesWhatThePreviewSaid) {
+TEST_F(DestinationTest, PruneExplainsEachExemptionAndMatchesItsDryRun) {
   const std::string foreign = Send(1).id;
-  MoveToMachine("new");
+  SwitchToHost("new");
   const std::string pinned = Store(2).id;
   const std::string expired = Store(3).id;
   const std::string last_good = Store(4).id;
@@ -301,7 +303,7 @@ TEST_F(DestinationTest, UnreadablePinsKeepTheCopyAndDoNotBlockAFetch) {
   for (int n = 0; n < 20; ++n)
     dir_.Write("far/meta/" + MarksPrefix(id) + std::to_string(n) + ".json",
                std::string(1'000'000, 'x'));
-  EXPECT_EQ(Look().records().unreadable.size(), 4U) << "the total size is limited";
+  EXPECT_EQ(OpenDestination().records().unreadable.size(), 4U) << "the total size is limited";
   KeepLast(1);
   const std::string newest = Store(2).id;
   ASSERT_EQ(Copy().message(), "");
@@ -315,20 +317,20 @@ TEST_F(DestinationTest, AnArchivedDescriptionDoesNotBlockAFetch) {
   const std::string id = Send(1).id;
   for (const char* error : {"InvalidObjectState: status code: 403", "Object in GLACIER"}) {
     const FussyRclone rclone("description.", error);
-    MoveToMachine(error);
-    const Destination there = Look();
-    EXPECT_TRUE(there.can_read());
-    EXPECT_FALSE(there.records().CheckReadable().ok());
+    SwitchToHost(error);
+    const Destination opened = OpenDestination();
+    EXPECT_TRUE(opened.can_read());
+    EXPECT_FALSE(opened.records().CheckReadable().ok());
     ASSERT_EQ(Rebuild().status().message(), "");
     EXPECT_EQ(Fetch(id).status().message(), "");
   }
 }
 
-TEST_F(DestinationTest, TheCopiesOfAnEarlierMachineExcuseNoLoss) {
+TEST_F(DestinationTest, CopiesFromAnEarlierHostDoNotHideALoss) {
   KeepLast(3);
   Store(1);
   ASSERT_TRUE(Copy().ok());
-  MoveToMachine("new");
+  SwitchToHost("new");
   const backup::Manifest own = Store(2);
   Store(3);
   ASSERT_TRUE(Copy().ok());
@@ -346,7 +348,7 @@ TEST_F(DestinationTest, TheLossOfACopyThatWasHandedOverIsCounted) {
   KeepLast(3);
   const backup::Manifest earlier = Store(1);
   ASSERT_TRUE(Copy().ok());
-  MoveToMachine("new");
+  SwitchToHost("new");
   Store(2);
   ASSERT_TRUE(Copy().ok());
   ASSERT_TRUE(Rebuild().ok());
@@ -355,7 +357,7 @@ TEST_F(DestinationTest, TheLossOfACopyThatWasHandedOverIsCounted) {
   EXPECT_TRUE(TheStore().ReadLedger().lost.contains(earlier.id));
 }
 
-TEST_F(DestinationTest, AQuarantineKeepsAnotherMachineFromTheCopy) {
+TEST_F(DestinationTest, AnotherHostSkipsAQuarantinedCopy) {
   const std::string good = Store(1).id;
   const std::string bad = Store(2).id;
   ASSERT_TRUE(Copy().ok());
@@ -363,7 +365,7 @@ TEST_F(DestinationTest, AQuarantineKeepsAnotherMachineFromTheCopy) {
                 each.quarantined = "the voters have other data";
               }).ok());
   ASSERT_TRUE(Copy().ok());
-  MoveToMachine("new");
+  SwitchToHost("new");
   std::vector<std::string> refused;
   EXPECT_EQ(AskForNewest(source_, destination_, Unproven::kRefuse, posix_, Patience(), refused)
                 ->manifest.id,
@@ -432,7 +434,7 @@ TEST_F(DestinationTest, AWrongKeyReplacesNoCopy) {
   EXPECT_EQ(*posix_.ReadAll(file, 1 << 20), before);
 }
 
-TEST_F(DestinationTest, IsPrunedAlthoughItTakesNoCopy) {
+TEST_F(DestinationTest, IsPrunedEvenIfUploadsFail) {
   Store(1);
   const std::string kept = Store(2).id;
   ASSERT_TRUE(Copy().ok());
@@ -442,7 +444,7 @@ TEST_F(DestinationTest, IsPrunedAlthoughItTakesNoCopy) {
   EXPECT_EQ(WholeCopies(), Ids{kept});
 }
 
-TEST_F(DestinationTest, ARefusedNameDoesNotHoldUpAStoreThatOnlyCreates) {
+TEST_F(DestinationTest, ARejectedUploadDoesNotBlockAPutOnlyDestination) {
   destination_.put_only = true;
   const std::string oldest = Store(1).id;
   std::filesystem::create_directories(FileOf(Store(2)) / "in the way");
@@ -452,7 +454,7 @@ TEST_F(DestinationTest, ARefusedNameDoesNotHoldUpAStoreThatOnlyCreates) {
   EXPECT_EQ(WholeCopies(), (Ids{newest, oldest}));
 }
 
-TEST(Share, AnAccessThatHangsIsLeftBehindAndBlocksNoOther) {
+TEST(Share, AHungAccessIsAbandonedAndBlocksNoOtherDirectory) {
   std::promise<void> server;
   const auto hang = [back = server.get_future().share()] {
     back.wait();

@@ -28,8 +28,8 @@ class OffloadTest : public CopiesTest {
   auto Offloader() { return MakeOffloader(source_, {destination_}, MakeContext()); }
   Status Offload() { return Offloader()->Offload(old_.id, {}); }
   Status Compress() { return backup::CompressBackup({}, source_.directory, old_.id, {}); }
-  Status Recall() { return Fetch(old_.id).status(); }
-  // As retention and the alerts see it.
+  Status FetchOldBackup() { return Fetch(old_.id).status(); }
+  // The backup's state, as retention and the alerts see it.
   std::string State() {
     const auto listing = backup::ListAbridged(posix_, source_.directory);
     const auto found = std::ranges::find(listing->backups, old_.id, &backup::Manifest::id);
@@ -160,7 +160,7 @@ TEST_F(OffloadTest, TheBackupIsLostUntilItsCopyReturns) {
 TEST_F(OffloadTest, BitRotAtTheDestinationIsALoss) {
   ASSERT_TRUE(Offload().ok());
   FlipByte(copy_);
-  EXPECT_EQ(Recall().code(), Code::kDataLoss);
+  EXPECT_EQ(FetchOldBackup().code(), Code::kDataLoss);
   clock_.Advance(destination_.verify_interval);
   ASSERT_TRUE(Copy().ok());
   EXPECT_EQ(State(), "damaged");
@@ -270,7 +270,7 @@ class RelocateTest : public OffloadTest {
   config::DestinationConfig from_;
 };
 
-TEST_F(RelocateTest, TakesEveryBackupAndItsPinAlong) {
+TEST_F(RelocateTest, CopiesEveryBackupWithItsPins) {
   EXPECT_EQ(Relocate(true)->copied, 2U);
   EXPECT_EQ(Stranded().size(), 1U);
   const auto done = Relocate();
@@ -289,7 +289,7 @@ TEST_F(RelocateTest, TakesEveryBackupAndItsPinAlong) {
   EXPECT_TRUE(Fetch(pinned_.id).ok());
 }
 
-TEST_F(RelocateTest, TakesTheControlPlaneFilesAlong) {
+TEST_F(RelocateTest, CopiesTheControlPlaneFiles) {
   const std::string archive = "encrypted";
   const FileVersion version{.id = old_.id,
                             .host = "node",
@@ -346,11 +346,11 @@ TEST_F(OffloadTest, ACrashAtAnyStepLeavesARestorableBackup) {
       if (path.filename() == backup::kSpoolName) is_changing = false;
       return left <= 0 || (is_changing && --left == 0);
     });
-    if (Offload().ok()) Recall().IgnoreError("it is meant to fail");
+    if (Offload().ok()) FetchOldBackup().IgnoreError("it is meant to fail");
     files_.FailNever();
 
     ASSERT_TRUE(backup::Catalogue::Open(posix_, source_.directory, log_).ok()) << step;
-    ASSERT_TRUE(State() == "plain" || (State() == "off-site" && Recall().ok())) << step;
+    ASSERT_TRUE(State() == "plain" || (State() == "off-site" && FetchOldBackup().ok())) << step;
     ASSERT_TRUE(HasIntactFile()) << step;
     ASSERT_TRUE(backup::Unpin(posix_, source_.directory, old_.id).ok());
   }

@@ -34,13 +34,13 @@ class SharingTest : public CopiesTest {
   }
   void TearDown() override { RcloneOverrideForTests() = nullptr; }
 
-  void On(const std::string& host) { source_.directory = dir_ / host; }
+  void SwitchToHost(const std::string& host) { source_.directory = dir_ / host; }
   void Sync(const std::string& host) {
-    On(host);
+    SwitchToHost(host);
     EXPECT_EQ(Copy().message(), "") << host;
   }
   backup::Manifest Take(const std::string& host) {
-    On(host);
+    SwitchToHost(host);
     clock_.Advance(std::chrono::hours(1));
     backup::Manifest manifest = Store(1);
     const backup::Manifest stored = manifest;
@@ -95,7 +95,7 @@ class SharingTest : public CopiesTest {
     return "meta/hosts/" + HostTable::Load(posix_, dir_ / host, "far")->own.FileName();
   }
   bool Has(const std::string& id) const { return bucket_.HasIntactCopy(id); }
-  // After a round, and including what the other hosts report.
+  // Runs a round, and returns the lost copies, including those that other hosts report.
   Ids LostOn(const std::string& host) {
     Sync(host);
     Ledger ledger = TheStore().ReadLedger();
@@ -153,7 +153,7 @@ TEST_F(SharingTest, CopiesThatTheirHostFoundDamagedDisplaceNothing) {
   EXPECT_TRUE(Has(intact[0]) && Has(intact[1]));
 }
 
-TEST_F(SharingTest, NoHostMissesACopyThatTheOperatorDeleted) {
+TEST_F(SharingTest, NoHostReportsAManuallyDeletedCopyAsLost) {
   destination_.retention->rules.front().keep_last = 10;
   const std::string own = Take("a").id;
   Sync("a");
@@ -169,7 +169,7 @@ TEST_F(SharingTest, NoHostMissesACopyThatTheOperatorDeleted) {
   EXPECT_FALSE(Has(own) || Has(foreign));
 }
 
-TEST_F(SharingTest, TellsAPrunedCopyFromALostOneEvenAfterARebuild) {
+TEST_F(SharingTest, DistinguishesPrunedFromLostCopiesAfterARebuild) {
   destination_.retention->is_cluster_wide = false;
   const std::string pruned = Upload("a");
   const std::string lost = Upload("a");
@@ -250,7 +250,7 @@ TEST_F(SharingTest, NeitherAClockStepNorAFullBucketRetiresAHost) {
 TEST_F(SharingTest, ADeletionWaitsUntilItCanBeRecorded) {
   const Ids own = {Upload("a"), Upload("a")};
   UploadMany("b");
-  On("a");
+  SwitchToHost("a");
   files_.FailWhere([](testing::FileOperation, const Files::Path& path) {
     return path.native().find("far.hosts.") != std::string::npos;
   });
