@@ -19,14 +19,8 @@
 namespace warden::offsite {
 namespace {
 
-config::DestinationConfig WithSubfolder(config::DestinationConfig destination,
-                                        std::string_view folder) {
-  if (!folder.empty()) destination.remote = AsDirectory(destination.remote).append(folder);
-  return destination;
-}
-
 Rclone FolderOf(const config::DestinationConfig& destination, std::string_view folder) {
-  return MakeRclone(WithSubfolder(destination, folder));
+  return MakeRclone(Below(destination, folder));
 }
 
 // A reader may be unable to write to the backup directory, and a service to any other, so try both.
@@ -253,7 +247,7 @@ Status Destination::WriteRecordFile(const std::string& prefix, const Json& recor
   WARDEN_ASSIGN_OR_RETURN(const auto scratch, MakeScratch(files_, source_));
   WARDEN_RETURN_IF_ERROR(WriteAtomically(files_, scratch->path() / name, text));
   WARDEN_RETURN_IF_ERROR(
-      SendParcel(WithSubfolder(config_, kMetaName), files_, {scratch->path(), {name}}, deadline));
+      SendParcel(Below(config_, kMetaName), files_, {scratch->path(), {name}}, deadline));
   records_.Add(name, text, keys_);
   return {};
 }

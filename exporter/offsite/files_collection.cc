@@ -114,8 +114,8 @@ class FilesCollection final : public Collection {
         unreadable.insert(version.id);
         continue;
       }
-      config::DestinationConfig files_destination = round_.config();
-      files_destination.remote = AsDirectory(files_destination.remote).append(backup::kFilesName);
+      const config::DestinationConfig files_destination =
+          Below(round_.config(), backup::kFilesName);
       WARDEN_RETURN_IF_ERROR(WriteAtomically(round_.files(), scratch_ / name, *bytes));
       WARDEN_RETURN_IF_ERROR(SendParcel(files_destination, round_.files(), {scratch_, {name}},
                                         round_.Limit(bytes->size())));

@@ -22,9 +22,7 @@ constexpr std::ptrdiff_t kPrunedIdsMax = 1'000;
 constexpr int kHostListingsMax = 3;
 
 config::DestinationConfig HostsFolder(const Round& round) {
-  config::DestinationConfig folder = round.config();
-  folder.remote = AsDirectory(folder.remote).append(kMetaName).append("/hosts");
-  return folder;
+  return Below(Below(round.config(), kMetaName), "hosts");
 }
 
 Status SaveHostTable(const Round& round) {
@@ -67,7 +65,6 @@ Status UpdateOtherHost(Round& round, const std::string& id, std::int64_t sequenc
   }
   if (host->is_readable && sequence <= host->sequence) return {};
   host->sequence = sequence;
-  host->is_inherited = false;
   Result<HostRecord> record = DownloadHostRecord(round, host->FileName());
   const bool was_readable = std::exchange(host->is_readable, record.ok());
   if (record.ok()) {

@@ -1,19 +1,5 @@
 // Reads the other hosts' records at a destination, and publishes this host's (hosts.h).
-//
-// In this host's record, a copy moves through these states:
-//
-//   uploaded     this host uploaded it, and its manifest is listed at the destination
-//   pruned       its deletion was announced; it returns to `uploaded` if the manifest is still
-//   listed lost         it is missing or damaged and cannot be uploaded again, until a check
-//   succeeds
-//
-// Two more lists protect a copy from other hosts' retention, whichever host uploaded it:
-//
-//   held         this host needs it, such as an archive base or an offloaded backup
-//   offloadable  this host has the backup, and may offload it without updating the record
-//
-// Claims::expected is local. It lists the copies whose absence would be a loss, and a copy leaves
-// it when any host prunes it.
+// sharing.h lists the states of a copy and the transitions between them.
 #pragma once
 
 #include "exporter/offsite/round.h"
