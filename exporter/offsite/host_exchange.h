@@ -1,4 +1,5 @@
 // Reads the other hosts' records at a destination, and publishes this host's (hosts.h).
+// sharing.h lists the states of a copy and the transitions between them.
 #pragma once
 
 #include "exporter/offsite/round.h"
@@ -11,8 +12,8 @@ namespace warden::offsite {
 Status ReadHostRecords(Round& round, bool updates_cache);
 
 // Publishes the record if it has changed or is due for renewal, and announces the deletion of
-// `doomed`. A host that has no reason to expect others publishes nothing. Requires the store's
+// `to_delete`. A host that has no reason to expect others publishes nothing. Requires the store's
 // lock.
-Status PublishHostRecord(Round& round, const Names& doomed = {});
+Status PublishHostRecord(Round& round, const Names& to_delete = {});
 
 }  // namespace warden::offsite

@@ -9,12 +9,12 @@
 //
 //   state     meaning                                     next state, and when
 //   pending   a local backup has no copy yet              uploaded: claimed first, then sent
-//   uploaded  this host sent it, and manages it           doomed: no rule keeps it, or the operator
+//   uploaded  this host sent it, and manages it           deleting: no rule keeps it, or a user
 //                                                         deletes it; faulty: a check fails
 //   foreign   another host sent it; never pruned here     adopted: `backup rebuild`, or this host
 //                                                         succeeds that one; pruned: by its host
 //   adopted   managed here unless its host is active      as for uploaded
-//   doomed    its deletion is announced in `pruned`       pruned: the manifest is deleted first
+//   deleting  its deletion is announced in `pruned`       pruned: the manifest is deleted first
 //   pruned    gone on purpose, so no host misses it       pending: a rule or a pin wants it again
 //   faulty    missing or damaged                          pending: the local backup can be sent;
 //                                                         lost: otherwise, unless it is missing and
@@ -80,7 +80,7 @@ class Sharing {
  private:
   const backup::Brief* FindNewestOf(const KnownHost& host) const;
   bool FitsOwnHistory(const backup::Brief& copy) const;
-  std::string FindDoubt() const;
+  std::string FindUncertainty() const;
   std::string ExplainSeparation(const KnownHost& host) const;
   std::optional<WallTime> FindAbandonmentTime() const;
 
@@ -92,7 +92,7 @@ class Sharing {
   std::vector<const backup::Brief*> unrecorded_;
   std::string newest_unrecorded_;
   bool has_unrecorded_replica_ = false;
-  std::string doubt_;  // why each host applies the rules to its own uploads only
+  std::string uncertainty_;  // why each host applies the rules to its own uploads only
   std::map<const KnownHost*, std::string> separations_;
 };
 
