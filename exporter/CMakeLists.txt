@@ -293,11 +293,11 @@ warden_module(recover
        restore salvage snapshot upkeep workload host_files metrics
   SOURCES agent.cc assess.cc assignment.cc backup_records.cc backup_setup.cc copies.cc daemon_agent.cc daemon_client.cc
           daemon_request.cc daemon_store.cc database.cc empty_node.cc lost_control_plane.cc
-          decide.cc distribution_steps.cc facts.cc fleet.cc guard.cc handover.cc
-          manual_restore.cc remote_replace.cc inspector.cc link_ends.cc look.cc
-          member_data.cc member_steps.cc planning.cc progress_of_restore.cc proposal.cc readiness.cc recovery.cc
-          rehearsal.cc repair.cc request.cc later_writes.cc salvage.cc salvage_notes.cc salvage_result.cc salvager.cc
-          sampler.cc situation.cc stages.cc stored.cc survey.cc
+          decide.cc distribution_steps.cc facts.cc agent_pool.cc guard.cc handover.cc
+          manual_restore.cc remote_replace.cc inspector.cc link_adapters.cc inspection.cc
+          member_data.cc member_steps.cc planning.cc restore_progress.cc proposal.cc readiness.cc recovery.cc
+          dry_run.cc repair.cc request.cc later_writes.cc salvage.cc salvage_notes.cc salvage_result.cc salvager.cc
+          sampler.cc cluster_survey.cc stages.cc direct_store.cc survey.cc
           host_comparison.cc non_members.cc
   LIBRARIES PkgConfig::CRYPT)
 
@@ -381,7 +381,7 @@ warden_module(setup
   USES backup base config datadir doctor drill etcd host_files kubernetes machine manual offsite recover workload
   SOURCES alert_rules.cc chart_files.cc earlier_chart.cc node_tools.cc rule_overrides.cc template_check.cc
           choose_target.cc config_text.cc copies_plan.cc credential_watcher.cc destination.cc discovery.cc
-          first_look.cc installation.cc installation_plan.cc key_file.cc rclone_settings.cc service_plan.cc
+          init_cluster.cc installation.cc installation_plan.cc key_file.cc rclone_settings.cc service_plan.cc
           files_service.cc target.cc watcher_unit.cc
   LIBRARIES PkgConfig::CRYPT)
 set(service_files ${PROJECT_SOURCE_DIR}/deploy/systemd)

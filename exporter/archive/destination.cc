@@ -106,7 +106,7 @@ Result<std::vector<Hole>> ArchiveDestination::ListHoles(const Chain& chain,
   if (!remote->Prefetch(due).ok()) due.clear();
   const auto condition = [&](const SegmentFile& file) {
     const bool is_damaged = std::ranges::count(due, file.name) > 0 &&
-                            remote->CompareWithRecord(file).code() == Code::kDataLoss;
+                            remote->CompareWithUploadDigest(file).code() == Code::kDataLoss;
     return is_damaged ? SegmentCondition::kDamaged : SegmentCondition::kGood;
   };
   const std::int64_t after = std::max(chain.RecordedAfter(), ReadDeleted(store_).until[chain.id]);

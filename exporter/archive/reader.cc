@@ -150,11 +150,11 @@ std::int64_t ArchiveReader::DeletedUntil(const Chain& chain) const {
   const std::int64_t before_first = own.empty() ? listing_.NewestOf(chain) : own.front().first - 1;
   // Another host applies retention to a fetched chain, so it begins with its first file.
   if (chain.is_fetched()) return before_first;
-  if (remote_ == nullptr) return DeletedHereUntil(chain);
-  return std::clamp(before_first, deleted_.ExpiredUntil(chain.id), DeletedHereUntil(chain));
+  if (remote_ == nullptr) return DeletedLocallyUntil(chain);
+  return std::clamp(before_first, deleted_.ExpiredUntil(chain.id), DeletedLocallyUntil(chain));
 }
 
-std::int64_t ArchiveReader::DeletedHereUntil(const Chain& chain) const {
+std::int64_t ArchiveReader::DeletedLocallyUntil(const Chain& chain) const {
   const auto until = deleted_.until.find(chain.id);
   return until == deleted_.until.end() ? 0 : until->second;
 }

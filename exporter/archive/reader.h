@@ -57,7 +57,7 @@ class ArchiveReader {
   // was deleted, or if that is unknown.
   std::int64_t DeletedUntil(const Chain& chain) const;
   // The same for the backup directory alone, where more may have been deleted to free space.
-  std::int64_t DeletedHereUntil(const Chain& chain) const;
+  std::int64_t DeletedLocallyUntil(const Chain& chain) const;
 
   // Tries the local file, then the destination. See ReadSigned() and RemoteArchive::Read() for
   // errors.

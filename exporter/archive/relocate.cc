@@ -124,7 +124,7 @@ class ArchiveRelocation {
     WARDEN_RETURN_IF_ERROR(offsite::MakeRclone(ArchiveAt(from_))
                                .DownloadAll({objects.begin(), objects.end()}, spool->path(),
                                             deadline, kRelocatedFileBytesMax));
-    offsite::Parcel parcel{.directory = spool->path(), .names = {}};
+    offsite::UploadBatch batch{.directory = spool->path(), .names = {}};
     for (const RemoteFile& file : objects) {
       const std::string name = BaseNameOf(file);
       WARDEN_RETURN_IF_ERROR(CheckAndRecord(spool->path() / file.name).WithContext(file.name));
@@ -132,9 +132,9 @@ class ArchiveRelocation {
       if (name != file.name) {
         WARDEN_RETURN_IF_ERROR(files_.Rename(spool->path() / file.name, spool->path() / name));
       }
-      if (std::ranges::count(parcel.names, name) == 0) parcel.names.push_back(name);
+      if (std::ranges::count(batch.names, name) == 0) batch.names.push_back(name);
     }
-    return offsite::SendParcel(ArchiveAt(to_), files_, parcel, deadline);
+    return offsite::SendBatch(ArchiveAt(to_), files_, batch, deadline);
   }
 
   // Readers verify every segment. The upload digests also let the daemon do so without a key.

@@ -76,9 +76,9 @@ Status RemoteArchive::ReadListing() {
 
 void RemoteArchive::DropForeignChains() {
   const auto is_foreign = [&](const Chain* chain) {
-    return chain != nullptr && options_.strangers.contains(chain->cluster_id);
+    return chain != nullptr && options_.foreign_clusters.contains(chain->cluster_id);
   };
-  if (options_.strangers.empty()) return;
+  if (options_.foreign_clusters.empty()) return;
   std::erase_if(listing_.segments,
                 [&](const SegmentFile& file) { return is_foreign(listing_.Find(file.chain)); });
   std::erase_if(listing_.chains, [&](const Chain& chain) { return is_foreign(&chain); });
@@ -187,10 +187,10 @@ bool RemoteArchive::CanCheck(const SegmentFile& file) const {
   const auto stored = stored_.find(file.name);
   const bool is_encrypted =
       stored != stored_.end() && stored->second.name.ends_with(kEncryptedSuffix);
-  return !is_encrypted || HasRecord(file) || !options_.fetch.identity_file.empty();
+  return !is_encrypted || HasUploadDigest(file) || !options_.fetch.identity_file.empty();
 }
 
-Status RemoteArchive::CompareWithRecord(const SegmentFile& file) {
+Status RemoteArchive::CompareWithUploadDigest(const SegmentFile& file) {
   if (!options_.records.Has(file.name)) return {Code::kNotFound, "the file has no record"};
   WARDEN_ASSIGN_OR_RETURN(const std::string bytes, ReadStored(file.name));
   if (options_.records.Matches(file.name, bytes)) return {};
@@ -199,7 +199,7 @@ Status RemoteArchive::CompareWithRecord(const SegmentFile& file) {
 
 Result<RemoteArchive::Checked> RemoteArchive::Check(const SegmentFile& file) {
   WARDEN_ASSIGN_OR_RETURN(std::string bytes, ReadStored(file.name));
-  if (options_.records.Has(file.name)) WARDEN_RETURN_IF_ERROR(CompareWithRecord(file));
+  if (options_.records.Has(file.name)) WARDEN_RETURN_IF_ERROR(CompareWithUploadDigest(file));
   const std::string& stored = stored_.at(file.name).name;
   const bool is_encrypted = stored.ends_with(kEncryptedSuffix);
   if (is_encrypted) {

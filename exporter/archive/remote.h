@@ -36,8 +36,8 @@ struct RemoteOptions {
   // List only the newest folders, and represent each other folder by a placeholder. Reading a
   // placeholder fails with kAborted; call ListWanted() and retry.
   bool lists_on_demand = false;
-  offsite::ClusterIds strangers = {};  // their chains are excluded
-  disk::Request space = {};            // for downloads; the size is filled in later
+  offsite::ClusterIds foreign_clusters = {};  // their chains are excluded
+  disk::Request space = {};                   // for downloads; the size is filled in later
 };
 
 // Downloads segments on demand, and deletes the downloads when destroyed. Not thread-safe.
@@ -58,7 +58,7 @@ class RemoteArchive {
   std::vector<std::string> ListRecords(const std::string& chain) const;
   // Why some records could not be downloaded, for example because they are in cold storage.
   const Status& unread_records() const { return unread_records_; }
-  bool HasRecord(const SegmentFile& file) const { return options_.records.Has(file.name); }
+  bool HasUploadDigest(const SegmentFile& file) const { return options_.records.Has(file.name); }
   // An encrypted file can only be checked with its upload digest or an age identity.
   bool CanCheck(const SegmentFile& file) const;
 
@@ -83,7 +83,7 @@ class RemoteArchive {
   Result<Segment> Read(const SegmentFile& file);
   // Compares the file with its upload digest, without decrypting it. Returns kDataLoss if they
   // differ, and kNotFound if this host has no digest.
-  Status CompareWithRecord(const SegmentFile& file);
+  Status CompareWithUploadDigest(const SegmentFile& file);
   // Returns the merged segment that has replaced a part since the listing was made.
   Result<SegmentFile> FindReplacement(const SegmentFile& part);
 

@@ -65,7 +65,7 @@ Status RemoteArchive::ReadVersions(std::size_t interim_max) {
     Result<Chain> chain = record.ok() ? ReadChain(id, *record) : record.error();
     if (!chain.ok()) continue;
     const ManifestProof signature =
-        offsite::ProveSignedRecord("chain " + id, *record, options_.keys);
+        offsite::VerifySignedRecord("chain " + id, *record, options_.keys);
     if (IsTrusted(signature)) records_[id].trusted.insert(name);
     records_[id].read.push_back({*std::move(chain), signature});
   }

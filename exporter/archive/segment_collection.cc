@@ -44,7 +44,7 @@ SegmentCollection::SegmentCollection(const Context& context) : context_(context)
 void SegmentCollection::AddChain(const Chain& chain, std::int64_t until) {
   std::optional<std::size_t> widest;  // the last group with a local file
   for (const SegmentFile& file : context_.archive.listing().SegmentsOf(chain)) {
-    if (file.is_open || file.last <= context_.archive.DeletedHereUntil(chain)) continue;
+    if (file.is_open || file.last <= context_.archive.DeletedLocallyUntil(chain)) continue;
     if (file.is_there) listing_[file.name] = ObjectState::kListed;
     // Later local segments are still pending, and later copies come from before a rollback.
     if ((file.is_here ? file.first : file.last) > until) continue;
@@ -90,7 +90,8 @@ bool SegmentCollection::IsSuspect(const SegmentFile& file) const {
 // exception is a chain without a writer: it comes from a release that stored no upload digests, and
 // nothing appends to it.
 bool SegmentCollection::MayReplace(const SegmentFile& part) const {
-  if (remote().HasRecord(part) || listing_.at(part.name) == ObjectState::kVerified) return true;
+  if (remote().HasUploadDigest(part) || listing_.at(part.name) == ObjectState::kVerified)
+    return true;
   return !remote().CanCheck(part) && context_.archive.listing().Find(part.chain)->writer.empty();
 }
 
@@ -173,7 +174,7 @@ Status SegmentCollection::CheckOne(const Entry& entry) {
   const ArchiveStore& store = context_.destination.store();
   CheckReport& report = context_.report;
   const bool has_source = IsIntactLocally(entry.source);
-  Status copy = remote().CompareWithRecord(file);
+  Status copy = remote().CompareWithUploadDigest(file);
   const bool is_recorded = copy.ok();
   if (copy.code() == Code::kNotFound || (is_recorded && !has_source)) {
     const Result<std::string> bytes = remote().ReadFile(file);
@@ -249,7 +250,7 @@ void SegmentCollection::FinishReport() {
   for (const Chain& chain : archive.listing().chains) {
     const auto until = context_.state.until.find(chain.id);
     if (chain.is_fetched() || until == context_.state.until.end()) continue;
-    const std::int64_t after = std::max(chain.RecordedAfter(), archive.DeletedHereUntil(chain));
+    const std::int64_t after = std::max(chain.RecordedAfter(), archive.DeletedLocallyUntil(chain));
     for (const Hole& hole : FindHoles(chain.id, archive.listing().SegmentsOf(chain), after,
                                       until->second, condition)) {
       report.holes.push_back(hole);

@@ -96,8 +96,8 @@ Status UploadBatch::Add(const Chain& record, const std::string& folder) {
 Status UploadBatch::Send(const Deadline& deadline) {
   if (paths_.empty()) return {};
   WARDEN_RETURN_IF_ERROR(destination_.Open(backup::kArchiveName).status());
-  return offsite::SendParcel(ArchiveAt(destination_.config()), store_.files(),
-                             {spool_->path(), paths_}, deadline);
+  return offsite::SendBatch(ArchiveAt(destination_.config()), store_.files(),
+                            {spool_->path(), paths_}, deadline);
 }
 
 }  // namespace warden::archive

@@ -102,7 +102,7 @@ LossRecord Settle(Files& files, const Files::Path& directory, WallTime now) {
 LossRecord Redate(Files& files, const Files::Path& directory, const LossRecord& record,
                   WallTime now) {
   LossRecord redated = Settle(files, directory, now);
-  redated.doubt = record.doubt;
+  redated.uncertainty = record.uncertainty;
   redated.baseline = record.baseline;
   return redated;
 }
@@ -184,11 +184,11 @@ Status CompareWithEarlierCopy(Files& files, const Files::Path& directory, const 
 
 Status CheckRetentionMayDelete(Files& files, const Files::Path& directory) {
   const Result<LossRecord> record = LoadLossRecord(files, directory);
-  const std::string doubt = record.ok() ? record->doubt : record.error().cause();
+  const std::string uncertainty = record.ok() ? record->uncertainty : record.error().cause();
   const bool has_loss = record.ok() && record->loss;
-  if (!has_loss && doubt.empty()) return {};
+  if (!has_loss && uncertainty.empty()) return {};
   const std::string reason =
-      has_loss ? record->loss->evidence : "it is unknown whether data was lost: " + doubt;
+      has_loss ? record->loss->evidence : "it is unknown whether data was lost: " + uncertainty;
   return {Code::kFailedPrecondition, "retention is paused because " + reason, RecoverOrAdopt()};
 }
 
@@ -218,9 +218,9 @@ LastMark FindLastMark(Files& files, const Files::Path& directory, const LossReco
   }
   const Result<DataMark> seen = ReadHighestSeen(files, directory, cluster_id);
   if (seen.ok()) consider(*seen);
-  if (record.doubt.empty()) return {.mark = last, .unread = seen.status()};
+  if (record.uncertainty.empty()) return {.mark = last, .unread = seen.status()};
   const Remedy adopt("check that the cluster has its latest writes, then run ", {"backup adopt"});
-  return {.mark = last, .unread = Status(Code::kUnknown, record.doubt, adopt)};
+  return {.mark = last, .unread = Status(Code::kUnknown, record.uncertainty, adopt)};
 }
 
 Result<std::optional<DataLoss>> FindOpenLoss(Files& files, const Files::Path& directory,

@@ -15,7 +15,7 @@ namespace warden::backup {
 struct LossRecord {
   std::optional<diagnosis::DataLoss> loss = {};  // the unresolved loss, if any
   std::optional<WallTime> settled = {};          // observations before this time are ignored
-  std::string doubt = {};                        // why a loss can no longer be ruled out
+  std::string uncertainty = {};                  // why a loss can no longer be ruled out
 
   // The timestamps of earlier observations that are also ignored, although a wrong clock dated them
   // after `settled`.
@@ -31,7 +31,7 @@ struct LossRecord {
   void ListFields(RecordFields& fields) {
     fields("loss", loss);
     fields("settled", settled);
-    fields("doubt", doubt, Presence::kOptional);
+    fields("doubt", uncertainty, Presence::kOptional);
     fields("misdated", misdated, Presence::kOptional);
     fields("baseline", baseline, Presence::kOptional);
   }

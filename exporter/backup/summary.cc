@@ -6,7 +6,7 @@
 
 namespace warden::backup {
 
-void Summary::Arrange() {
+void Summary::SortAndIndex() {
   const auto is_newer = [](const Brief& a, const Brief& b) {
     return std::tie(a.created, a.id) > std::tie(b.created, b.id);
   };
@@ -49,7 +49,7 @@ SummaryPtr Summarize(const Listing& listing) {
   auto summary = std::make_shared<Summary>();
   for (const Manifest& each : listing.backups) summary->backups.push_back(Brief::Of(each));
   summary->strangers = listing.strangers;
-  summary->Arrange();
+  summary->SortAndIndex();
   if (const Manifest* newest = listing.NewestGood()) summary->newest_good = *newest;
   return summary;
 }

@@ -21,7 +21,7 @@ struct Summary {
   std::vector<std::uint32_t> by_id;     // the indexes of `backups`, in the order of the ids
 
   // Sorts `backups`, and sets `stored_bytes` and `by_id`.
-  void Arrange();
+  void SortAndIndex();
   // Returns nullptr if there is no such backup.
   const Brief* Find(std::string_view id) const;
   // As Listing::OriginalOf.

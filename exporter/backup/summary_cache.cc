@@ -125,7 +125,7 @@ void SummaryCache::LoadFile() {
   if (const auto bytes = files_.ReadAll(directory_ / kSummaryName, kSummaryBytesMax); bytes.ok()) {
     loaded->backups = DecodeBriefs(*bytes);
   }
-  loaded->Arrange();
+  loaded->SortAndIndex();
   summary_ = std::move(loaded);
 }
 
@@ -172,7 +172,7 @@ Status SummaryCache::Scan(bool checks_all) {
     return Status();
   };
   next->strangers = VisitManifests(files_, directory_, *std::move(entries), take);
-  next->Arrange();
+  next->SortAndIndex();
   is_current_ = std::ranges::none_of(next->strangers, &Stranger::damaged);
   const auto good = std::ranges::find(next->backups, "", &Brief::quarantined);
   const bool is_same = reads_ == reads_before && HasSameStrangers(*next, *summary_) &&

@@ -152,10 +152,10 @@ Result<bool> NoteRunning(Files& files, const Files::Path& directory,
   }
   // The baseline is saved first, so that a crash cannot turn the restore into a loss.
   if (is_explained) {
-    const std::string doubt = record.loss ? "" : record.doubt;
+    const std::string uncertainty = record.loss ? "" : record.uncertainty;
     // Without an earlier observation nothing is given up, so copies are still compared.
     if (origin) record = Settle(files, directory, found.at);
-    record.doubt = doubt;
+    record.uncertainty = uncertainty;
     record.SetBaseline(found);
     WARDEN_RETURN_IF_ERROR(SaveLossRecord(files, directory, record));
   }

@@ -24,7 +24,7 @@ bool IsOnReadOnlyDisk(const std::filesystem::path& path) {
   return ::statvfs(path.c_str(), &disk) == 0 && (disk.f_flag & ST_RDONLY) != 0;
 }
 
-bool IsClosedTo(const std::filesystem::path& path, std::uint32_t user) {
+bool IsUnwritableBy(const std::filesystem::path& path, std::uint32_t user) {
   struct stat file {};
   return ::stat(path.c_str(), &file) == 0 && user != 0 && file.st_uid != user &&
          (file.st_mode & (S_IWGRP | S_IWOTH)) == 0;

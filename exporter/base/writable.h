@@ -16,6 +16,6 @@ bool IsOnReadOnlyDisk(const std::filesystem::path& path);
 
 // Whether the permissions definitely prevent this user from writing. The user's groups are unknown,
 // so a group-writable file counts as writable.
-bool IsClosedTo(const std::filesystem::path& path, std::uint32_t user);
+bool IsUnwritableBy(const std::filesystem::path& path, std::uint32_t user);
 
 }  // namespace warden

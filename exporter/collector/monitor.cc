@@ -75,7 +75,7 @@ void Monitor::StartReading(const config::Endpoint& endpoint) {
     const bool is_closed = self->IsPortClosed(endpoint, page.reading, stop);
     const MutexLock lock(self->mutex_);
     if (!stop.stop_requested())
-      self->history_.readings[endpoint.url].NotePort(is_closed, page.reading.finished);
+      self->history_.readings[endpoint.url].RecordPortState(is_closed, page.reading.finished);
     self->running_.erase(endpoint.url);
     self->finished_.NotifyAll();
   });
@@ -194,7 +194,7 @@ diagnosis::Verdict Monitor::Diagnose(diagnosis::Evidence evidence) {
   evidence.history = &history_;
   diagnosis::Verdict verdict = diagnosis::Diagnose(evidence);
   history_.Add(verdict, view);
-  history_.AddBeginnings(verdict.findings);
+  history_.SetStartTimes(verdict.findings);
   if (verdict.needs_readings) ReadAgainSoon();
   std::erase_if(last_started_, [&](const auto& each) {
     return view.began - each.second > diagnosis::kHistorySpan;

@@ -38,7 +38,7 @@ Problem ToProblem(const diagnosis::AlertCandidate& candidate) {
   const diagnosis::AlertDefinition& definition = *diagnosis::FindAlertDefinition(candidate.alert);
   Problem problem{.alert = candidate.alert,
                   .member_id = candidate.member_id,
-                  .member = definition.names_member ? candidate.member : candidate.suspect,
+                  .member = definition.has_member_labels ? candidate.member : candidate.suspect,
                   .address = candidate.address,
                   .cause = candidate.cause,
                   .peer = candidate.peer,

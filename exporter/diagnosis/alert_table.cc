@@ -30,21 +30,21 @@ constexpr FirstStep kReplace = {"run ", "endpoint hashkv", "--cluster",
 
 constexpr AlertDefinition Outage(std::string_view name, Seconds delay, Topic topic,
                                  std::string_view effect, FirstStep first_step,
-                                 bool names_member = false) {
-  return {name,         delay,  topic,     Impact::kClusterFails, Urgency::kCritical,
-          names_member, effect, first_step};
+                                 bool has_member_labels = false) {
+  return {name,   delay,     topic, Impact::kClusterFails, Urgency::kCritical, has_member_labels,
+          effect, first_step};
 }
 
 constexpr AlertDefinition Failure(std::string_view name, Seconds delay, Topic topic,
                                   Urgency urgency, std::string_view effect, FirstStep first_step,
-                                  bool names_member = true) {
-  return {name, delay, topic, Impact::kMemberFails, urgency, names_member, effect, first_step};
+                                  bool has_member_labels = true) {
+  return {name, delay, topic, Impact::kMemberFails, urgency, has_member_labels, effect, first_step};
 }
 
 constexpr AlertDefinition Risk(std::string_view name, Seconds delay, Topic topic,
                                std::string_view effect, Urgency urgency = Urgency::kWarning,
-                               bool names_member = true) {
-  return {name, delay, topic, Impact::kRisk, urgency, names_member, effect, kRunStatus};
+                               bool has_member_labels = true) {
+  return {name, delay, topic, Impact::kRisk, urgency, has_member_labels, effect, kRunStatus};
 }
 
 // The alerts of etcd-native.rules.yml come last, because not every Prometheus has this file.

@@ -38,7 +38,7 @@ struct AlertDefinition {
   Topic topic;
   Impact impact;
   Urgency urgency;
-  bool names_member;        // the alert has labels that identify a member
+  bool has_member_labels;   // the alert has labels that identify a member
   std::string_view effect;  // what it means for clients
   FirstStep first_step;     // for a finding without advice
 };

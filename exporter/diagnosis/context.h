@@ -18,8 +18,8 @@ struct ObservedMember {
   MemberVerdict& member;
   const etcd::EndpointView* endpoint_view = nullptr;  // nullptr if no endpoint reaches the member
   const MetricsHistory* readings = nullptr;           // nullptr if its metrics were never requested
-  const UnansweredCall* daemon_call = nullptr;        // set if the daemon's Status call failed
-  bool takes_no_connections = false;  // an existing connection works, but new ones fail
+  const FailedStatusCall* daemon_call = nullptr;      // set if the daemon's Status call failed
+  bool new_connections_fail = false;  // an existing connection works, but new ones fail
   bool is_foreign = false;            // it belongs to another cluster
 
   // Returns the latest metrics, or nullptr if they are missing or stale.
@@ -54,7 +54,7 @@ struct Context {
 // roster.cc: matches endpoints to member IDs, and sets each member's state. Runs first.
 void FindMembers(Context& context);
 // Infers the member's state from its peers' metrics. kWorks means only that it is connected.
-MemberState AskPeers(const Context& context, const MemberVerdict& member);
+MemberState InferStateFromPeers(const Context& context, const MemberVerdict& member);
 // Whether the member's metrics appear to be served only on loopback, as the local member's are.
 // Being unable to read them is then expected, and raises no alert.
 bool HasLoopbackMetrics(const Context& context, const ObservedMember& observed);
@@ -64,7 +64,7 @@ void FindBlindSpots(Context& context);
 // failures.cc: reports the most likely cause for each member that is not working.
 void ExplainFailures(const Context& context);
 // Returns the cause that ExplainFailures() reports for an unreachable member.
-Cause CauseOfSilence(const Context& context, const ObservedMember& observed);
+Cause CauseOfUnreachable(const Context& context, const ObservedMember& observed);
 // links.cc: network partitions between members. Returns a finding if one of this member's peer
 // connections is down.
 std::optional<Finding> FindPartition(const Context& context, const ObservedMember& observed);

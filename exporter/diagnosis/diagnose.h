@@ -17,13 +17,13 @@
 namespace warden::diagnosis {
 
 // A Status call that failed or timed out.
-struct UnansweredCall {
+struct FailedStatusCall {
   std::string error;
-  bool answers_other_calls = false;
+  bool responds_to_other_calls = false;
 
   void ListFields(RecordFields& fields);
 };
-using UnansweredCalls = std::map<std::string, UnansweredCall>;  // by the URL of the endpoint
+using FailedStatusCalls = std::map<std::string, FailedStatusCall>;  // by the URL of the endpoint
 
 inline constexpr const char* kLossUnknown = "it is unknown whether the cluster has lost data: ";
 
@@ -53,7 +53,7 @@ struct Evidence {
   bool has_backups = false;
   Result<std::optional<DataLoss>> loss = std::optional<DataLoss>();
   // Set only by CLI commands: the daemon's calls that failed at the time of this view.
-  const UnansweredCalls* daemon_calls = nullptr;
+  const FailedStatusCalls* daemon_calls = nullptr;
 };
 
 // Never fails: whatever could not be checked is reported as unknown in the verdict.

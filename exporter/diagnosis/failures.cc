@@ -308,7 +308,7 @@ void AddHidden(const Context& context, const ObservedMember& observed) {
 
 void AddFailure(const Context& context, const ObservedMember& observed) {
   std::optional<Finding> by_metrics;
-  if (observed.takes_no_connections) {
+  if (observed.new_connections_fail) {
     by_metrics =
         Finding{.cause = Cause::kNoNewConnections,
                 .found = "it is not accepting new connections, although an existing one works",
@@ -386,7 +386,7 @@ void CheckEndpointIdentity(const Context& context, const ObservedMember& observe
 
 }  // namespace
 
-Cause CauseOfSilence(const Context& context, const ObservedMember& observed) {
+Cause CauseOfUnreachable(const Context& context, const ObservedMember& observed) {
   return ExplainUnreachable(context, observed).cause;
 }
 

@@ -64,7 +64,7 @@ bool IsUrgent(const Context& context, const Finding& finding) {
   const Trends* history = context.evidence.history;
   const Nanoseconds limit = context.limits().member_down_critical;
   if (finding.cause == Cause::kNoTolerance)
-    return history != nullptr && HasLasted(context, history->FindBeginning(finding), limit);
+    return history != nullptr && HasLasted(context, history->FindStartTime(finding), limit);
 
   const MemberVerdict* member = context.verdict.Find(finding.member_id);
   if (!ReportsMemberDown(finding.alert) || member == nullptr || !member->is_voter()) return false;
@@ -91,7 +91,7 @@ bool IsUrgentBlindSpot(const Context& context, const Finding& finding) {
   // A firewall that blocks every member may be blocking all other clients too.
   if (!has_backup_source && finding.cause == Cause::kPathBlocked) return true;
   const bool is_harmless = has_backup_source && (member->is_seen_running || !member->is_voter());
-  return !is_harmless && HasLasted(context, context.evidence.history->FindBeginning(finding),
+  return !is_harmless && HasLasted(context, context.evidence.history->FindStartTime(finding),
                                    context.limits().member_down_critical);
 }
 

@@ -224,7 +224,7 @@ void CheckLinks(const Context& context) {
     finding.found = "is serving clients, but " + finding.found;
     finding.alert = "EtcdMemberAtRisk";
     for (const ObservedMember* peer : peers)
-      context.verdict.cut_links.emplace_back(observed->member.id, peer->member.id);
+      context.verdict.partitioned_pairs.emplace_back(observed->member.id, peer->member.id);
     context.Add(*observed, std::move(finding));
     for (auto& each : partitions) std::erase(each.second, observed);
   }

@@ -104,7 +104,7 @@ void MetricsHistory::Append(const MetricsHistory& other) {
   if (!other.attempt_.metrics.ok()) Add(other.attempt_);
 }
 
-void MetricsHistory::NotePort(bool is_closed, SteadyTime at) {
+void MetricsHistory::RecordPortState(bool is_closed, SteadyTime at) {
   if (!is_closed || kept_.empty()) {
     closed_.reset();
   } else {

@@ -93,7 +93,7 @@ class MetricsHistory {
   // When each restart was first observed, oldest first.
   const std::deque<SteadyTime>& restarts() const { return restarts_; }
   // Records whether a new connection to the client port failed.
-  void NotePort(bool is_closed, SteadyTime at);
+  void RecordPortState(bool is_closed, SteadyTime at);
   struct Period {
     SteadyTime from;
     SteadyTime until;

@@ -48,7 +48,7 @@ MemberState StateWithoutStatus(const Context& context, const ObservedMember& obs
       (observed.readings->attempt().is_at_client_port || endpoint_view.is_connected);
   // The daemon knows the voting members, so it sends its other calls without waiting for Status.
   const bool responds_to_daemon =
-      observed.daemon_call != nullptr && observed.daemon_call->answers_other_calls;
+      observed.daemon_call != nullptr && observed.daemon_call->responds_to_other_calls;
   if (!etcd::SaysNoAnswer(error) ||
       !(endpoint_view.has_answered || has_fresh_metrics || responds_to_daemon)) {
     return MemberState::kUnreachable;
@@ -117,7 +117,7 @@ void AddMember(Context& context, MemberVerdict member, const EndpointView* endpo
       added.id = identity->member_id;
       observed.is_foreign = identity->cluster_id != context.verdict.cluster_id;
     }
-    const UnansweredCalls* calls = context.evidence.daemon_calls;
+    const FailedStatusCalls* calls = context.evidence.daemon_calls;
     if (calls != nullptr && calls->contains(added.endpoint))
       observed.daemon_call = &calls->at(added.endpoint);
     observed.readings = context.ReadingsOf(*endpoint_view);
@@ -206,8 +206,8 @@ bool AreNewConnectionsFailing(const Context& context, const ObservedMember& obse
 void SetState(const Context& context, ObservedMember& observed) {
   MemberVerdict& member = observed.member;
   member.state = StateOf(context, observed);
-  observed.takes_no_connections = AreNewConnectionsFailing(context, observed);
-  if (observed.takes_no_connections) member.state = MemberState::kFails;
+  observed.new_connections_fail = AreNewConnectionsFailing(context, observed);
+  if (observed.new_connections_fail) member.state = MemberState::kFails;
   member.answers =
       member.state == MemberState::kFails || etcd::IsAnswered(observed.endpoint_view->status);
 }
@@ -248,7 +248,7 @@ void NoteAliases(const Context& context, const std::vector<const EndpointView*>&
 
 }  // namespace
 
-MemberState AskPeers(const Context& context, const MemberVerdict& member) {
+MemberState InferStateFromPeers(const Context& context, const MemberVerdict& member) {
   MemberState state = MemberState::kUnknown;
   for (const ObservedMember& peer : context.members) {
     if (peer.metrics() == nullptr || !peer.member.answers || peer.is_foreign) continue;
@@ -295,7 +295,7 @@ void FindMembers(Context& context) {
   for (const ObservedMember& observed : context.members) {
     MemberVerdict& member = observed.member;
     if (observed.endpoint_view != nullptr) continue;
-    const MemberState state_per_peers = AskPeers(context, member);
+    const MemberState state_per_peers = InferStateFromPeers(context, member);
     // Another server may respond at the member's address, which is normal behind a Service.
     const bool is_displaced = std::ranges::any_of(evidence.view.endpoints, [&](const auto& each) {
       if (!etcd::Advertises(*member.listed, each) || etcd::IsAmbiguousRefusal(each, members))

@@ -49,9 +49,9 @@ void Sample::ListFields(RecordFields& fields) {
   fields("in_use_bytes", in_use_bytes);
 }
 
-void UnansweredCall::ListFields(RecordFields& fields) {
+void FailedStatusCall::ListFields(RecordFields& fields) {
   fields("error", error);
-  fields("answers_other_calls", answers_other_calls);
+  fields("answers_other_calls", responds_to_other_calls);
 }
 
 void SharedReadings::ListFields(RecordFields& fields) {
@@ -68,7 +68,7 @@ void SharedReadings::ListFields(RecordFields& fields) {
   fields("events", trends.timeline.events);
   fields("elections", trends.timeline.elections);
   fields("samples", ById(trends.timeline.samples));
-  fields("unanswered", unanswered);
+  fields("unanswered", failed_calls);
   fields("mismatched", mismatched);
   fields("loss", ValueOrError(loss));
   fields.Object(

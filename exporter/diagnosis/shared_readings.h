@@ -11,7 +11,7 @@ struct SharedReadings {
   std::optional<std::uint64_t> cluster_id;
   etcd::MemberList members;
   Trends trends;
-  UnansweredCalls unanswered;
+  FailedStatusCalls failed_calls;
   std::vector<std::uint64_t> mismatched;
   Result<std::optional<DataLoss>> loss = std::optional<DataLoss>();
   // Completes the input of the diagnosis, so that a saved response can be replayed.

@@ -77,7 +77,7 @@ std::vector<SlowLink> ListSlowLinks(const Context& context) {
       };
       if (&from == &to || !from.member.listed || !from.member.works() || !to.member.listed ||
           !to.member.works() || std::ranges::any_of(links, is_pair) ||
-          std::ranges::any_of(context.verdict.cut_links, is_partitioned))
+          std::ranges::any_of(context.verdict.partitioned_pairs, is_partitioned))
         continue;
       if (auto finding = CheckLinkQuality(context, from, to))
         links.push_back({&from, &to, *std::move(finding)});

@@ -106,7 +106,7 @@ void Trends::AddReadingsOf(const Trends& other) {
   for (const auto& [id, validity] : other.peer_certificates) peer_certificates[id] = validity;
 }
 
-std::optional<WallTime> Trends::FindBeginning(const Finding& finding) const {
+std::optional<WallTime> Trends::FindStartTime(const Finding& finding) const {
   const auto is_open = [&](const Event& event) {
     return !event.ended && IsSameFinding(event.finding, finding);
   };
@@ -120,13 +120,13 @@ std::optional<WallTime> Trends::FindBeginning(const Finding& finding) const {
   return open->began;
 }
 
-void Trends::AddBeginnings(Findings& findings) const {
+void Trends::SetStartTimes(Findings& findings) const {
   for (Finding& finding : findings) {
     // The cause can change during one outage. For example, a frozen member briefly looks
     // unreachable whenever gRPC reconnects. That must not reset the start time.
     if (!finding.since && ReportsMemberDown(finding.alert))
       finding.since = DownSince(finding.member_id);
-    if (!finding.since) finding.since = FindBeginning(finding);
+    if (!finding.since) finding.since = FindStartTime(finding);
   }
 }
 

@@ -64,8 +64,8 @@ struct Trends {
   // Appends a command's own readings to those from the daemon.
   void AddReadingsOf(const Trends& other);
   // Sets Finding::since to when each finding first appeared, if that is known.
-  void AddBeginnings(Findings& findings) const;
-  std::optional<WallTime> FindBeginning(const Finding& finding) const;
+  void SetStartTimes(Findings& findings) const;
+  std::optional<WallTime> FindStartTime(const Finding& finding) const;
   // The start of the member's outage, however its cause has changed since.
   std::optional<WallTime> DownSince(std::uint64_t member_id) const;
 

@@ -42,12 +42,13 @@ int Verdict::FailureTolerance() const {
     if (member.is_voter() && member.works()) ids.push_back(member.id);
   }
   constexpr std::size_t kVotersMax = 15;  // all their subsets are tried
-  if (cut_links.empty() || tolerance <= 0) return tolerance;
-  if (ids.size() > kVotersMax) return std::max(0, tolerance - static_cast<int>(cut_links.size()));
+  if (partitioned_pairs.empty() || tolerance <= 0) return tolerance;
+  if (ids.size() > kVotersMax)
+    return std::max(0, tolerance - static_cast<int>(partitioned_pairs.size()));
   // For each voting member, a bit mask of the voting members that it can reach.
   const unsigned all = (1U << ids.size()) - 1;
   std::vector<unsigned> reached(ids.size(), all);
-  for (const auto& [one, other] : cut_links) {
+  for (const auto& [one, other] : partitioned_pairs) {
     const auto a = static_cast<std::size_t>(std::ranges::find(ids, one) - ids.begin());
     const auto b = static_cast<std::size_t>(std::ranges::find(ids, other) - ids.begin());
     if (a == ids.size() || b == ids.size()) continue;

@@ -92,7 +92,7 @@ struct Verdict {
   // if none was conclusive.
   std::optional<bool> has_quorum;
   // Pairs of working members, by ID, that are partitioned from each other.
-  std::vector<std::pair<std::uint64_t, std::uint64_t>> cut_links;
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> partitioned_pairs;
   Findings findings;            // the worst first
   Findings unchecked;           // the sources of evidence that a command could not use
   bool needs_readings = false;  // reading the metrics again could confirm a suspected problem

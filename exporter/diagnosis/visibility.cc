@@ -26,7 +26,7 @@ struct FailedCall {
 // something else, such as a missing leader.
 std::optional<FailedCall> FindFailedCall(const ObservedMember& observed) {
   const etcd::EndpointView& view = *observed.endpoint_view;
-  if (!observed.member.is_down() || observed.takes_no_connections) return std::nullopt;
+  if (!observed.member.is_down() || observed.new_connections_fail) return std::nullopt;
   if (!etcd::IsAnswered(view.status)) return FailedCall{*view.status.error, view.status.duration};
   const bool lacks_leader = view.status.ok() && view.status.value->leader_id == 0;
   if (lacks_leader || !view.read || view.read->ok()) return std::nullopt;
@@ -76,10 +76,10 @@ Cause FindObserverCause(const Context& context, const ObservedMember& observed,
   const Cause observer_cause = FindObserverFailure(observed, call);
   if (observer_cause == Cause::kNone) {
     const bool cannot_connect = observed.member.state == MemberState::kUnreachable &&
-                                CauseOfSilence(context, observed) == Cause::kNoConnection;
+                                CauseOfUnreachable(context, observed) == Cause::kNoConnection;
     return cannot_connect && is_seen_by_peer ? Cause::kPathBlocked : Cause::kNone;
   }
-  const MemberState state_per_peers = AskPeers(context, observed.member);
+  const MemberState state_per_peers = InferStateFromPeers(context, observed.member);
   if (is_seen_by_peer || state_per_peers == MemberState::kWorks) return observer_cause;
   if (state_per_peers == MemberState::kUnreachable) return Cause::kNone;
   // A name also stops resolving when its pod is gone, and a dying server drops a handshake. So
@@ -101,7 +101,7 @@ bool HasLookupFailed(const ObservedMember& observed) {
 // Whether the member looks as if a firewall passed only established connections. One such member is
 // probably broken, but if there are several, the problem is probably on this host's side.
 bool DropsNewConnections(const ObservedMember& observed) {
-  return observed.takes_no_connections && !observed.readings->attempt().was_connected;
+  return observed.new_connections_fail && !observed.readings->attempt().was_connected;
 }
 
 std::string DescribeBlindSpot(Cause cause, const std::string& error) {
@@ -180,12 +180,12 @@ void FindBlindSpots(Context& context) {
   for (const auto& [observed, spot] : spots) {
     MemberVerdict& member = observed->member;
     const auto& read = observed->endpoint_view->read;
-    const bool works = member.works() || (observed->takes_no_connections && read && read->ok());
+    const bool works = member.works() || (observed->new_connections_fail && read && read->ok());
     member.state = works ? MemberState::kWorks : MemberState::kUnknown;
     member.answers = etcd::IsAnswered(observed->endpoint_view->status);
     member.blind_spot = spot.cause;
     member.is_seen_running = spot.is_running;
-    observed->takes_no_connections = false;
+    observed->new_connections_fail = false;
 
     Finding finding{.cause = spot.cause,
                     .severity = Severity::kUnknown,

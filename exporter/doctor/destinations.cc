@@ -88,11 +88,11 @@ std::string AdviseOnChartValues(const Status& failure) {
   return "";
 }
 
-Finding DescribeRoundTrip(offsite::RoundTrip reached, const config::DestinationConfig& destination,
-                          bool has_key_file) {
+Finding DescribeRoundTrip(offsite::RoundTrip round_trip,
+                          const config::DestinationConfig& destination, bool has_key_file) {
   const std::string uploaded = "a test file was uploaded to " + destination.remote;
   const char* advice = "after the first backup, run the command in recovery.key with --dry-run";
-  if (reached == offsite::RoundTrip::kUploaded) {
+  if (round_trip == offsite::RoundTrip::kUploaded) {
     // Credentials that cannot list may still read a file by its name, as Azure's always can.
     return {.severity = Severity::kNotChecked,
             .found = uploaded +
@@ -100,7 +100,7 @@ Finding DescribeRoundTrip(offsite::RoundTrip reached, const config::DestinationC
                      "the cluster was not compared with any earlier host's backups",
             .advice = fmt::format("{} and credentials that can list and read", advice)};
   }
-  if (reached == offsite::RoundTrip::kRestored) {
+  if (round_trip == offsite::RoundTrip::kRestored) {
     return {.found = uploaded +
                      (destination.encrypts() ? ", read back and decrypted" : " and read back")};
   }
@@ -127,23 +127,23 @@ Finding CheckOneDestination(const config::BackupConfig& backup,
                             const config::DestinationConfig& destination,
                             const DestinationCheckOptions& options, const Env& env) {
   const offsite::RecoveryKit kit = options.kit == nullptr ? offsite::RecoveryKit() : *options.kit;
-  std::vector<std::string> obstacles =
+  std::vector<std::string> blockers =
       offsite::FindObstacles(destination, env.After(options.timeout));
   const offsite::DestinationStore store(env.files, backup.directory, destination.name);
   const Status mounted = offsite::CheckIsMounted(destination, store, env.files);
-  if (!mounted.ok()) obstacles.push_back(mounted.message());
-  if (!obstacles.empty()) {
+  if (!mounted.ok()) blockers.push_back(mounted.message());
+  if (!blockers.empty()) {
     return {.severity = Severity::kError,
-            .found = Join(obstacles, "; "),
+            .found = Join(blockers, "; "),
             .advice = "until this is corrected, backups are not copied to this destination"};
   }
   if (const Status signs = CheckSigningKey(backup.manifest_key_file, kit); !signs.ok())
     return {.severity = Severity::kError, .found = signs.cause(), .advice = signs.remedy()};
 
   const Milliseconds timeout = options.kit == nullptr ? options.timeout : kFirstRoundTripTime;
-  const auto reached = offsite::TestRoundTrip(destination, kit, env.files, env.After(timeout));
-  if (reached.ok()) return DescribeRoundTrip(*reached, destination, options.kit != nullptr);
-  const Status& failure = reached.error();
+  const auto round_trip = offsite::TestRoundTrip(destination, kit, env.files, env.After(timeout));
+  if (round_trip.ok()) return DescribeRoundTrip(*round_trip, destination, options.kit != nullptr);
+  const Status& failure = round_trip.error();
   if (failure.code() == Code::kNotFound && offsite::IsAbsent(destination, env.files)) {
     return {.severity = Severity::kWarning,
             .found = failure.message(),

@@ -9,7 +9,7 @@ constexpr Seconds kWindowScrapeGapMax{70};
 constexpr int kWindowScrapes = 2;
 
 Result<MaintenanceReport> QueryMaintenanceReport(const MonitoringCheck& check) {
-  WARDEN_ASSIGN_OR_RETURN(const DaemonReport report, check.ask_daemon());
+  WARDEN_ASSIGN_OR_RETURN(const DaemonReport report, check.query_daemon());
   if (!report.maintenance)
     return Status(Code::kUnimplemented, "the daemon runs an older version", "restart it");
   WARDEN_RETURN_IF_ERROR(report.maintenance->read.WithContext("the daemon cannot read it"));

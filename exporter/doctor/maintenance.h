@@ -21,7 +21,7 @@ struct MonitoringWarning {
 };
 
 struct MonitoringCheck {
-  std::function<Result<DaemonReport>()> ask_daemon;  // queries the daemon on this host
+  std::function<Result<DaemonReport>()> query_daemon;  // queries the daemon on this host
   bool is_member_local = false;
   bool has_replicas = false;
   std::optional<WallTime> until = {};  // the end of the open window; nullopt in a dry run

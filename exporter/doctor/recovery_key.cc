@@ -30,19 +30,19 @@ Status KeyMismatch(std::string cause, Remedy remedy) {
 Result<std::vector<std::string>> MatchRecipients(const SavedKey& key,
                                                  const std::vector<std::string>& recipients,
                                                  const std::string& what, const Env& env) {
-  std::vector<std::string> opened;
-  if (recipients.empty()) return opened;
+  std::vector<std::string> matching;
+  if (recipients.empty()) return matching;
   if (key.kit.identity_file.empty()) {
     return Status(Code::kFailedPrecondition,
                   fmt::format("it has no age private key, which {} need", what),
                   "copy the whole file again, or add a second --key-file with that key");
   }
   for (const std::string& each : recipients) {
-    WARDEN_ASSIGN_OR_RETURN(
-        const bool opens, offsite::CanOpen(key.kit.identity_file, {each}, env.After(kAgeTimeout)));
-    if (opens) opened.push_back(each);
+    WARDEN_ASSIGN_OR_RETURN(const bool decrypts, offsite::CanOpen(key.kit.identity_file, {each},
+                                                                  env.After(kAgeTimeout)));
+    if (decrypts) matching.push_back(each);
   }
-  if (!opened.empty()) return opened;
+  if (!matching.empty()) return matching;
   return KeyMismatch(fmt::format("its age key does not decrypt {}", what),
                      fmt::format("add the private key of {} to the file", recipients.front()));
 }

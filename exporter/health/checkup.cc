@@ -15,14 +15,14 @@ namespace warden::health {
 namespace {
 
 constexpr Seconds kCheckupPause{1};
-constexpr Milliseconds kCheckupPageTimeMin{200};
+constexpr Milliseconds kCheckupMetricsTimeMin{200};
 constexpr int kCheckupReadingsMax = 5;
 constexpr std::size_t kCheckupThreads = 8;
-constexpr Seconds kLossRecordPatience{2};
+constexpr Seconds kBackupDirectoryTimeout{2};
 constexpr Seconds kGapCheckTime{2};
 constexpr int kGapChecksMax = 8;
 // The daemon waits for a hanging member for as long as the command does before it responds.
-constexpr Seconds kDaemonPatience{2};
+constexpr Seconds kDaemonGracePeriod{2};
 
 Finding DescribeUnchecked(const char* subject, const char* prefix, const Status& error) {
   return {.severity = Severity::kNotChecked,
@@ -44,7 +44,7 @@ Json ShareReadings(const Sources& sources, const etcd::ClusterView& view) {
   if (facts.subject.known) shared.members = facts.subject.known->members;
   for (const etcd::EndpointView& each : view.endpoints) {
     if (each.status.ok()) continue;
-    shared.unanswered[each.endpoint.url] = {each.status.error->message, each.has_answered};
+    shared.failed_calls[each.endpoint.url] = {each.status.error->message, each.has_answered};
   }
   // The command needs the events only for the start times of its own findings.
   shared.trends.timeline.events.clear();
@@ -54,30 +54,31 @@ Json ShareReadings(const Sources& sources, const etcd::ClusterView& view) {
   return WriteRecord(shared);
 }
 
-Checkup::Checkup(const config::ClusterConfig& config, const DaemonQuery& ask_daemon, Files& files,
+Checkup::Checkup(const config::ClusterConfig& config, const DaemonQuery& query_daemon, Files& files,
                  const Clock& clock, const Deadline& deadline)
     : config_(config),
       files_(files),
       clock_(clock),
       deadline_(deadline),
       // A slow disk can delay /metrics, but a frozen member must not use up the whole deadline.
-      page_timeout_(
+      metrics_timeout_(
           std::clamp<Nanoseconds>((deadline_.at - clock.Steady()) / 3, Seconds(2), Seconds(5))),
       pool_(kCheckupThreads),
       monitor_(std::make_shared<collector::Monitor>(
           config, etcd::MakeCluster(etcd::OptionsOf(config), clock), clock, &pool_)),
-      daemon_(std::async(std::launch::async, ask_daemon,
-                         Deadline{.at = deadline.at + kDaemonPatience, .stop = deadline.stop})) {}
+      daemon_(std::async(std::launch::async, query_daemon,
+                         Deadline{.at = deadline.at + kDaemonGracePeriod, .stop = deadline.stop})) {
+}
 
 void Checkup::ReadRepeatedly(const config::Endpoint& endpoint) {
-  for (int count = 1; clock_.Steady() + kCheckupPageTimeMin < deadline_.at; ++count) {
-    const SteadyTime end = std::min(deadline_.at, clock_.Steady() + page_timeout_);
+  for (int count = 1; clock_.Steady() + kCheckupMetricsTimeMin < deadline_.at; ++count) {
+    const SteadyTime end = std::min(deadline_.at, clock_.Steady() + metrics_timeout_);
     const bool is_read = monitor_->Read(endpoint, {end, deadline_.stop}).reading.metrics.ok();
     // An unfinished fan-out means that a member hangs, and newer readings are then better evidence.
     const bool continues = monitor_->NeedsAnotherReading(endpoint)
                                ? count < kCheckupReadingsMax || !is_observed_
                                : !is_observed_;
-    const bool has_time = clock_.Steady() + kCheckupPause + kCheckupPageTimeMin < deadline_.at;
+    const bool has_time = clock_.Steady() + kCheckupPause + kCheckupMetricsTimeMin < deadline_.at;
     if (!is_read || !continues || !has_time || deadline_.stop.stop_requested()) return;
     Pause(kCheckupPause, deadline_.stop);
   }
@@ -100,7 +101,7 @@ diagnosis::Trends Checkup::AwaitOwnReadings(const etcd::ClusterView& view) {
   return monitor_->history();
 }
 
-DaemonState Checkup::JudgeDaemon(const Status& response) const {
+DaemonState Checkup::ClassifyDaemonState(const Status& response) const {
   if (response.ok()) return DaemonState::kRunning;
   if (response.code() == Code::kDeadlineExceeded) return DaemonState::kHung;
   if (response.code() != Code::kNotFound || !config_.backup) return DaemonState::kUnknown;
@@ -112,14 +113,14 @@ DaemonState Checkup::JudgeDaemon(const Status& response) const {
     *is_locked = locked.value_or(false);
     return {};
   };
-  const Deadline soon{.at = SystemClock().Steady() + kLossRecordPatience, .stop = {}};
-  const Status is_read = offsite::AccessShare(config_.backup->directory, read, soon);
+  const Deadline read_deadline{.at = SystemClock().Steady() + kBackupDirectoryTimeout, .stop = {}};
+  const Status is_read = offsite::AccessShare(config_.backup->directory, read, read_deadline);
   return is_read.ok() && !*is_locked ? DaemonState::kStopped : DaemonState::kUnknown;
 }
 
 Result<diagnosis::SharedReadings> Checkup::AwaitDaemon(const etcd::ClusterView& view) {
   const Result<Json> json = daemon_.get();
-  daemon_state_ = JudgeDaemon(json.status());
+  daemon_state_ = ClassifyDaemonState(json.status());
   WARDEN_RETURN_IF_ERROR(json.status());
   WARDEN_ASSIGN_OR_RETURN(diagnosis::SharedReadings shared,
                           ReadRecord<diagnosis::SharedReadings>(ParsedJson(*json))
@@ -164,8 +165,8 @@ Result<std::vector<std::uint64_t>> Checkup::ReadMismatched(const etcd::ClusterVi
       ids->push_back(id);
     return {};
   };
-  const Deadline soon{.at = SystemClock().Steady() + kLossRecordPatience, .stop = {}};
-  WARDEN_RETURN_IF_ERROR(offsite::AccessShare(config_.backup->directory, read, soon));
+  const Deadline read_deadline{.at = SystemClock().Steady() + kBackupDirectoryTimeout, .stop = {}};
+  WARDEN_RETURN_IF_ERROR(offsite::AccessShare(config_.backup->directory, read, read_deadline));
   return *ids;
 }
 
@@ -180,8 +181,8 @@ Result<std::optional<diagnosis::DataLoss>> Checkup::ReadLoss(
     WARDEN_ASSIGN_OR_RETURN(*loss, FindLostData(*files, directory, verdict, began));
     return {};
   };
-  const Deadline soon{.at = SystemClock().Steady() + kLossRecordPatience, .stop = {}};
-  WARDEN_RETURN_IF_ERROR(offsite::AccessShare(config_.backup->directory, read, soon));
+  const Deadline read_deadline{.at = SystemClock().Steady() + kBackupDirectoryTimeout, .stop = {}};
+  WARDEN_RETURN_IF_ERROR(offsite::AccessShare(config_.backup->directory, read, read_deadline));
   if (!*loss) return *loss;
   const auto cluster = etcd::MakeCluster(etcd::OptionsOf(config_), clock_);
   return backup::UnlessRestored(**loss, config_.backup->directory, *cluster,
@@ -207,7 +208,7 @@ diagnosis::Verdict Checkup::Finish(const etcd::ClusterView& view) {
     if (!etcd::AgreedMembers(view, daemon->cluster_id)) evidence.members = &daemon->members;
     evidence.mismatched = daemon->mismatched;
     evidence.loss = daemon->loss;
-    evidence.daemon_calls = &daemon->unanswered;
+    evidence.daemon_calls = &daemon->failed_calls;
   } else if (!config_.name.empty() || daemon.error().code() != Code::kNotFound) {
     unchecked.push_back(DescribeUnchecked(
         "trends", "hashes, restarts, leaks and slow trends are not checked, because ",
@@ -235,7 +236,7 @@ diagnosis::Verdict Checkup::Finish(const etcd::ClusterView& view) {
   evidence.read_contents = [&] { return ReadBackupContents(config_, files_, clock_.Now()); };
   diagnosis::Verdict verdict = diagnosis::Diagnose(evidence);
   verdict.unchecked = std::move(unchecked);
-  trends.AddBeginnings(verdict.findings);
+  trends.SetStartTimes(verdict.findings);
   if (daemon.ok()) {
     // Show each finding with the severity of the alert that the daemon raises for it.
     trends.incidents.Add(verdict, view.started);

@@ -28,7 +28,7 @@ class Checkup {
  public:
   // Starts querying the daemon. No metrics are read after the deadline. `config` and `clock` must
   // outlive the object. `files` must live even longer, because a hung read is left running.
-  Checkup(const config::ClusterConfig& config, const DaemonQuery& ask_daemon, Files& files,
+  Checkup(const config::ClusterConfig& config, const DaemonQuery& query_daemon, Files& files,
           const Clock& clock, const Deadline& deadline);
 
   // Starts reading these endpoints' metrics once per second. Call it before querying the members,
@@ -45,7 +45,7 @@ class Checkup {
   void ReadRepeatedly(const config::Endpoint& endpoint);
   diagnosis::Trends AwaitOwnReadings(const etcd::ClusterView& view);
   Result<diagnosis::SharedReadings> AwaitDaemon(const etcd::ClusterView& view);
-  DaemonState JudgeDaemon(const Status& response) const;
+  DaemonState ClassifyDaemonState(const Status& response) const;
   void ConfirmRevisionGaps(const etcd::ClusterView& view, std::optional<std::uint64_t> cluster_id,
                            diagnosis::RevisionGaps& gaps) const;
   Result<std::vector<std::uint64_t>> ReadMismatched(const etcd::ClusterView& view) const;
@@ -55,7 +55,7 @@ class Checkup {
   Files& files_;
   const Clock& clock_;
   const Deadline deadline_;
-  const Nanoseconds page_timeout_;
+  const Nanoseconds metrics_timeout_;
   TaskPool pool_;
   const std::shared_ptr<collector::Monitor> monitor_;
   std::future<Result<Json>> daemon_;

@@ -103,7 +103,7 @@ void DataWatch::Start(const std::stop_token& stop) {
     if (!state_.is_unsaved) state_.record = stored.record;
     if (!state_.mark && last.unread.code() == Code::kDataLoss && stored.record_status.ok()) {
       // The worker will overwrite the damaged revision marks, so record that a loss may be missed.
-      state_.record.doubt = last.unread.cause();
+      state_.record.uncertainty = last.unread.cause();
       StoreRecord(state_);
     }
     if (!state_.mark) state_.mark = last.mark;

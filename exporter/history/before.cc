@@ -31,10 +31,10 @@ Result<std::unique_ptr<ChangeLog>> OpenLogUpTo(const recovery_point::Request& re
 Result<StateBefore> FindEvent(ChangeLog& log, recovery_point::Request request,
                               const EventSearch& search, const kubernetes::Selector& selector,
                               const kubernetes::EncryptionKeys& encryption,
-                              std::vector<std::string>& remarks) {
+                              std::vector<std::string>& notes) {
   if (search.is_for_change) {
     WARDEN_ASSIGN_OR_RETURN(const Event change, FindLastChange(log, selector, encryption));
-    if (change.is_reversal && search.living_revision > 0) {
+    if (change.is_reversal && search.live_revision > 0) {
       return Status(Code::kFailedPrecondition,
                     "the last change to " + mvcc::PrintableKey(change.key) +
                         " was itself a revert to an earlier value",
@@ -42,21 +42,21 @@ Result<StateBefore> FindEvent(ChangeLog& log, recovery_point::Request request,
                         std::to_string(change.revision - 1) +
                         " --changed`. `keys history` lists the earlier revisions");
     }
-    remarks = {"the last change to " + mvcc::PrintableKey(change.key) + " is revision " +
-               std::to_string(change.revision) +
-               (change.time ? ", made at " + Absolute(RoundUpChangeTime(*change.time)) : "")};
+    notes = {"the last change to " + mvcc::PrintableKey(change.key) + " is revision " +
+             std::to_string(change.revision) +
+             (change.time ? ", made at " + Absolute(RoundUpChangeTime(*change.time)) : "")};
     request.target = {.revision = change.revision - 1};
     return StateBefore{std::move(request)};
   }
   WARDEN_ASSIGN_OR_RETURN(DeletedKeys deleted,
                           search.incident.empty() ? ChooseIncident(log, selector, encryption)
                                                   : FindIncident(log, search.incident, encryption));
-  remarks = deleted.remarks;
+  notes = deleted.notes;
   const auto selected = static_cast<std::size_t>(std::ranges::count_if(
       deleted.keys, [&](const std::string& key) { return selector.Matches(key); }));
   // The first remark describes the whole incident, which is misleading for a part of it.
   if (!selector.empty() && selected < deleted.keys.size()) {
-    remarks.front() =
+    notes.front() =
         "the selection matches " + Count(selected, "key") + " of incident " + deleted.incident.id;
   }
   request.target = {.revision = deleted.incident.first_revision - 1};
@@ -65,14 +65,14 @@ Result<StateBefore> FindEvent(ChangeLog& log, recovery_point::Request request,
 
 // Says which changes after this revision the log lacks; empty if it has all of them.
 std::string DescribeUnknownChanges(const ChangeLog& log, std::int64_t since,
-                                   std::int64_t living_revision) {
+                                   std::int64_t live_revision) {
   const std::string name = log.is_archive() ? "the archive" : "the newest backup";
-  if (log.LastRevision() < living_revision) {
+  if (log.LastRevision() < live_revision) {
     return name + " ends at revision " + std::to_string(log.LastRevision()) +
-           " and the cluster is at revision " + std::to_string(living_revision);
+           " and the cluster is at revision " + std::to_string(live_revision);
   }
   const std::vector<Revisions>& parts = log.parts();
-  for (std::size_t i = 1; i < parts.size() && living_revision > 0; ++i) {
+  for (std::size_t i = 1; i < parts.size() && live_revision > 0; ++i) {
     const Revisions gap{parts[i - 1].last + 1, parts[i].first - 1};
     if (gap.first > gap.last || gap.last <= since) continue;
     return name + " is missing revisions " + std::to_string(gap.first) + " to " +
@@ -86,7 +86,7 @@ std::string AdviseOnUnknownChanges(const ChangeLog& log, const EventSearch& sear
     return "to use the last one in a backup, add --from ID. To restore a backup's values, pass "
            "only --from ID";
   }
-  return std::string(log.LastRevision() < search.living_revision ? "start the daemon, or " : "") +
+  return std::string(log.LastRevision() < search.live_revision ? "start the daemon, or " : "") +
          (search.is_for_change ? "use --from latest with --at-time and --changed"
                                : "use --incident, or --from latest with --at-time");
 }
@@ -95,16 +95,16 @@ Result<StateBefore> SearchLog(ChangeLog& log, const recovery_point::Request& req
                               const EventSearch& search, kubernetes::Selector& selector,
                               const kubernetes::EncryptionKeys& encryption, const Env& env) {
   WARDEN_RETURN_IF_ERROR(DefineTypes(log, encryption, selector));
-  std::vector<std::string> remarks;
-  Result<StateBefore> found = FindEvent(log, request, search, selector, encryption, remarks);
+  std::vector<std::string> notes;
+  Result<StateBefore> found = FindEvent(log, request, search, selector, encryption, notes);
   const Status named = found.status().code() == Code::kNotFound && search.incident.empty()
                            ? CheckNames(log, kubernetes::NameCheck(selector))
                            : Status();
-  for (const std::string& note : log.remarks()) env.progress.Note(note);
+  for (const std::string& note : log.notes()) env.progress.Note(note);
   WARDEN_RETURN_IF_ERROR(log.damage());
   const std::int64_t since =
       found.ok() ? found->request.target.revision.value_or(0) : log.LastRevision();
-  const std::string unknown = DescribeUnknownChanges(log, since, search.living_revision);
+  const std::string unknown = DescribeUnknownChanges(log, since, search.live_revision);
   // A snapshot that the user has named is meant to be the whole history.
   if (!unknown.empty() && request.source == recovery_point::kLatest) {
     if (search.incident.empty()) {
@@ -113,13 +113,13 @@ Result<StateBefore> SearchLog(ChangeLog& log, const recovery_point::Request& req
                         " is unknown, because " + unknown,
                     AdviseOnUnknownChanges(log, search));
     }
-    if (log.is_archive()) remarks.push_back(unknown + ", so the incident may include more keys");
-  } else if (found.ok() && search.incident.empty() && search.living_revision == 0) {
-    remarks.push_back("changes after revision " + std::to_string(log.LastRevision()) +
-                      " are not available here");
+    if (log.is_archive()) notes.push_back(unknown + ", so the incident may include more keys");
+  } else if (found.ok() && search.incident.empty() && search.live_revision == 0) {
+    notes.push_back("changes after revision " + std::to_string(log.LastRevision()) +
+                    " are not available here");
   }
   WARDEN_RETURN_IF_ERROR(named);
-  for (const std::string& note : remarks) env.progress.Note(note);
+  for (const std::string& note : notes) env.progress.Note(note);
   if (found.ok()) found->request.known_base = log.VerifiedBaseOf(since);
   return found;
 }
@@ -130,7 +130,7 @@ Result<StateBefore> FindStateBefore(const recovery_point::Request& request,
                                     const EventSearch& search, kubernetes::Selector& selector,
                                     const kubernetes::EncryptionKeys& encryption, const Env& env) {
   // The event is usually recent, and must then not wait for a destination.
-  WARDEN_ASSIGN_OR_RETURN(auto log, OpenLogUpTo(request, search.living_revision, env));
+  WARDEN_ASSIGN_OR_RETURN(auto log, OpenLogUpTo(request, search.live_revision, env));
   Result<StateBefore> found = SearchLog(*log, request, search, selector, encryption, env);
   const Code code = found.status().code();
   const bool may_be_offsite = code == Code::kNotFound || code == Code::kDataLoss ||

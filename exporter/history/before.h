@@ -14,7 +14,7 @@ struct EventSearch {
   bool is_for_change = false;
   // The cluster's current revision, set if the state will be written to it. An archive that ends
   // earlier may be missing the last event.
-  std::int64_t living_revision = 0;
+  std::int64_t live_revision = 0;
 };
 
 struct StateBefore {

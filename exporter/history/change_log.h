@@ -78,13 +78,13 @@ class ChangeLog {
   }
 
   // Limitations of the log, such as gaps, that must be shown to the user.
-  const std::vector<std::string>& remarks() const { return remarks_; }
+  const std::vector<std::string>& notes() const { return notes_; }
   const Status& damage() const { return damage_; }
 
  protected:
   Revisions wanted_;
   std::vector<Revisions> parts_;
-  std::vector<std::string> remarks_;
+  std::vector<std::string> notes_;
   Status damage_;
   bool is_latest_timeline_ = true;
   bool lacks_changes_ = false;

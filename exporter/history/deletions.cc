@@ -95,7 +95,7 @@ Result<DeletedKeys> ReadLastValues(ChangeLog& log, const DeletionIncident& incid
     found.keys.insert(each.key);
   }
   if (!repeated.empty()) {
-    found.remarks.push_back(fmt::format(
+    found.notes.push_back(fmt::format(
         "the incident deleted {} more than once, such as {}; using the last value of a plain key "
         "and the original of a Kubernetes object; `keys history` lists the other versions",
         Count(repeated.size(), "key"), mvcc::PrintableKey(repeated.begin()->first)));
@@ -236,8 +236,8 @@ Result<DeletedKeys> FindIncident(ChangeLog& log, const std::string& id,
   for (auto each = incidents.all.rbegin(); each != incidents.all.rend(); ++each) {
     if (std::ranges::none_of(by_incident.Of(*each), is_named)) continue;
     WARDEN_ASSIGN_OR_RETURN(DeletedKeys found, ReadLastValues(log, *each, by_incident.Of(*each)));
-    found.remarks.insert(found.remarks.begin(),
-                         "incident " + DescribeIncident(*each, incidents.has_times));
+    found.notes.insert(found.notes.begin(),
+                       "incident " + DescribeIncident(*each, incidents.has_times));
     return found;
   }
   const bool is_gone = log.parts().empty() || *revision < log.parts().front().first;
@@ -282,16 +282,16 @@ Result<DeletedKeys> ChooseIncident(ChangeLog& log, const kubernetes::Selector& s
   const DeletionIncident newest = *std::ranges::max_element(
       found.incidents.all, {},
       [&](const DeletionIncident& each) { return found.by_incident.Of(each).front().revision; });
-  WARDEN_ASSIGN_OR_RETURN(std::vector<std::string> remarks, CheckAmbiguity(found, newest));
+  WARDEN_ASSIGN_OR_RETURN(std::vector<std::string> notes, CheckAmbiguity(found, newest));
   WARDEN_ASSIGN_OR_RETURN(DeletedKeys keys,
                           ReadLastValues(log, newest, found.by_incident.Of(newest)));
-  remarks.insert(remarks.begin(), DescribeChosen(keys, found.incidents.has_times));
+  notes.insert(notes.begin(), DescribeChosen(keys, found.incidents.has_times));
   if (has_left_routine_out) {
-    remarks.emplace_back(
+    notes.emplace_back(
         "routine deletions of selected keys are skipped; `keys history --deleted` with the same "
         "names lists them");
   }
-  keys.remarks.insert(keys.remarks.begin(), remarks.begin(), remarks.end());
+  keys.notes.insert(keys.notes.begin(), notes.begin(), notes.end());
   return keys;
 }
 

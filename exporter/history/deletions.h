@@ -19,9 +19,9 @@ Result<Incidents> ListIncidents(ChangeLog& log, const kubernetes::Selector& sele
 struct DeletedKeys {
   deletions::DeletionIncident incident;
   std::set<std::string, std::less<>> keys = {};
-  mvcc::RecordsByKey later_values = {};   // written after the incident began
-  std::vector<std::string> remarks = {};  // which incident it is, and what else was deleted
-  std::optional<WallTime> began = {};     // the first deletion of `keys`; nullopt: unknown
+  mvcc::RecordsByKey later_values = {};  // written after the incident began
+  std::vector<std::string> notes = {};   // which incident it is, and what else was deleted
+  std::optional<WallTime> began = {};    // the first deletion of `keys`; nullopt: unknown
 };
 
 // Finds the incident with the deletion that the id names. kInvalidArgument: the text is not an id.

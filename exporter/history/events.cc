@@ -234,7 +234,7 @@ Status DefineTypes(ChangeLog& log, const kubernetes::EncryptionKeys& encryption,
                    kubernetes::Selector& selector) {
   if (!selector.needs_definitions()) return {};
   const KeyTest is_definition = [](std::string_view key) {
-    return key.find(kubernetes::kDefinitions) != std::string_view::npos;
+    return key.find(kubernetes::kCrdFolder) != std::string_view::npos;
   };
   const ChangeVisitor define = [&](const Change& change) {
     selector.Define(change.record.key, change.record.value, encryption);

@@ -53,7 +53,7 @@ void AddManifest(SelectedObject& object, const Values& values, Manifests& manife
   }
   const std::string volume = kubernetes::TextAt(json, "spec.volumeName");
   if (key.is_claim() && !volume.empty()) manifests.claimed_volumes.push_back(volume);
-  if (values.contains(key.KeyOf(kubernetes::kDefinitions, key.Resource()))) {
+  if (values.contains(key.KeyOf(kubernetes::kCrdFolder, key.Resource()))) {
     manifests.needs_second_apply = true;
   }
   kubernetes::MakeManifest(key, json);

@@ -30,11 +30,11 @@ class SnapshotLog final : public ChangeLog {
         stop_));
     wanted_.first = period.since.revision.value_or(0) + 1;
     wanted_.last = period.until.revision.value_or(wanted_.last);
-    remarks_.push_back("without the continuous archive, only the changes in " +
-                       point_.location.name + " are known, and not their times: " +
-                       (parts_.empty() ? "it has none"
-                                       : "revisions " + std::to_string(parts_.front().first) +
-                                             " to " + std::to_string(parts_.back().last)));
+    notes_.push_back("without the continuous archive, only the changes in " + point_.location.name +
+                     " are known, and not their times: " +
+                     (parts_.empty() ? "it has none"
+                                     : "revisions " + std::to_string(parts_.front().first) +
+                                           " to " + std::to_string(parts_.back().last)));
     return {};
   }
 

@@ -22,8 +22,8 @@ std::string GroupOf(std::string_view key, GroupBy by) {
 void AddUsage(const Usage& part, Usage& sum) {
   sum.puts += part.puts;
   sum.deletions += part.deletions;
-  sum.living_keys += part.living_keys;
-  sum.living_bytes += part.living_bytes;
+  sum.live_keys += part.live_keys;
+  sum.live_bytes += part.live_bytes;
   sum.bytes += part.bytes;
 }
 
@@ -89,8 +89,8 @@ Status CountSpace(const mvcc::KeySpace& snapshot, std::int64_t revision,
         const std::uint64_t deletions = record.is_tombstone ? 1 : 0;
         table.Add(record.key, {.puts = 1 - deletions,
                                .deletions = deletions,
-                               .living_keys = live,
-                               .living_bytes = live * bytes,
+                               .live_keys = live,
+                               .live_bytes = live * bytes,
                                .bytes = bytes});
         return true;
       },

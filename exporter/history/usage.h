@@ -19,8 +19,8 @@ struct Usage {
   std::string name;
   std::uint64_t puts = 0;
   std::uint64_t deletions = 0;
-  std::uint64_t living_keys = 0;
-  std::uint64_t living_bytes = 0;
+  std::uint64_t live_keys = 0;
+  std::uint64_t live_bytes = 0;
   std::uint64_t bytes = 0;  // bytes written, or bytes in the database including the live ones
 };
 

@@ -47,8 +47,8 @@ Result<Shown> Reveal(const std::string& key, const Value& value, const ShowOptio
   Shown shown{.object = std::move(decoded->json)};
   PrepareObject(value, options, shown);
   if (!decoded->unknown_fields.empty()) {
-    shown.remarks.push_back("this version of etcd-warden does not know the fields " +
-                            Join(decoded->unknown_fields, ", ") + "; they are printed as stored");
+    shown.notes.push_back("this version of etcd-warden does not know the fields " +
+                          Join(decoded->unknown_fields, ", ") + "; they are printed as stored");
   }
   return shown;
 }
@@ -152,7 +152,7 @@ Result<Shown> Show(const std::string& key, const Value& value, const ShowOptions
   WARDEN_ASSIGN_OR_RETURN(Shown shown, Reveal(key, value, options));
   if (options.shows_secrets || !IsSecret(key, shown)) return shown;
   kubernetes::HideSecret(*shown.object);
-  shown.remarks.emplace_back("Secret values are hidden; --show-secrets prints them");
+  shown.notes.emplace_back("Secret values are hidden; --show-secrets prints them");
   return shown;
 }
 

@@ -65,7 +65,7 @@ struct ShowOptions {
 struct Shown {
   std::optional<ParsedJson> object = {};  // set for a Kubernetes object
   std::string bytes = {};                 // set for any other value
-  std::vector<std::string> remarks = {};
+  std::vector<std::string> notes = {};
 };
 // Fails if the value cannot be decrypted or decoded, or is a hidden Secret without fields.
 Result<Shown> Show(const std::string& key, const Value& value, const ShowOptions& options);

@@ -123,7 +123,7 @@ struct Client::State {
     Response response{.was_connected = true};
     const auto header = message[beast::http::field::date];
     if (const auto date = ParseDate({header.data(), header.size()}); date.ok()) {
-      response.clock_offset = CertainOffset(*date, sent_at, clock.Now());
+      response.clock_offset = MinimumClockOffset(*date, sent_at, clock.Now());
     }
     if (connection.permit && message.keep_alive() && message.result_int() == 200) {
       const MutexLock lock(mutex);
@@ -193,7 +193,7 @@ Result<Validity> Client::GetCertificateExpiry(const config::Endpoint& server,
   return ValidityOf(stream.certificate());
 }
 
-Seconds CertainOffset(WallTime date, WallTime sent_at, WallTime received_at) {
+Seconds MinimumClockOffset(WallTime date, WallTime sent_at, WallTime received_at) {
   if (date > received_at) return std::chrono::floor<Seconds>(date - received_at);
   const WallTime latest = date + Seconds(1);
   return latest < sent_at ? -std::chrono::floor<Seconds>(sent_at - latest) : Seconds(0);

@@ -48,6 +48,6 @@ class Client {
 
 // Returns the smallest clock offset that explains `date`, which the server's clock showed,
 // truncated to seconds, at some point between `sent_at` and `received_at`.
-Seconds CertainOffset(WallTime date, WallTime sent_at, WallTime received_at);
+Seconds MinimumClockOffset(WallTime date, WallTime sent_at, WallTime received_at);
 
 }  // namespace warden::http_client

@@ -20,7 +20,7 @@ int RankOfResource(std::string_view name) {
   if (!key) return kRankOfOthers;
   if (key->is_namespace()) return kRankOfNamespaces;
   if (key->IsIn(kubernetes::kVolumes)) return kRankOfVolumes;
-  if (key->Is("serviceaccounts") || key->IsIn(kubernetes::kDefinitions)) return kRankOfAccounts;
+  if (key->Is("serviceaccounts") || key->IsIn(kubernetes::kCrdFolder)) return kRankOfAccounts;
   if (key->is_data() || key->Is("endpoints")) return kRankOfData;
   // The API server deletes an address whose Service is missing.
   return key->is_workload() || key->Is("ipaddresses") ? kRankOfWorkloads : kRankOfOthers;

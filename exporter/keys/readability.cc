@@ -66,11 +66,11 @@ class ReadabilityCheck {
     const auto key = kubernetes::ParseKey(record.key);
     if (is_restored && !key && kubernetes::HasMarkOfApiServer(record.value))
       foreign_.Add(record.key);
-    if (!key || (!is_restored && !key->IsIn(kubernetes::kDefinitions))) return;
+    if (!key || (!is_restored && !key->IsIn(kubernetes::kCrdFolder))) return;
     std::string buffer;
     const std::string_view value = context_.encryption.Open(record.key, record.value, buffer);
     if (is_restored && !FitsKey(*key, value)) foreign_.Add(record.key);
-    if (key->IsIn(kubernetes::kDefinitions)) {
+    if (key->IsIn(kubernetes::kCrdFolder)) {
       definitions_[std::string(record.key)] = {.versions = ListVersions(value, false),
                                                .stored = ListVersions(value, true),
                                                .is_restored = is_restored};
@@ -84,7 +84,7 @@ class ReadabilityCheck {
     if (!key->is_custom()) return;
     const Result<kubernetes::Decoded> decoded = kubernetes::Decode(value);
     const std::string version = decoded.ok() ? kubernetes::TextAt(decoded->json, "apiVersion") : "";
-    by_version_[{key->KeyOf(kubernetes::kDefinitions, key->Resource()),
+    by_version_[{key->KeyOf(kubernetes::kCrdFolder, key->Resource()),
                  version.substr(version.rfind('/') + 1)}]
         .Add(record.key);
   }

@@ -45,7 +45,7 @@ class RelatedKeyFinder {
     std::string buffer;
     const std::string_view value = context_.encryption.Open(record.key, record.value, buffer);
     const std::string name(record.key);
-    if (key->IsIn(kubernetes::kDefinitions) || key->IsIn(kubernetes::kVolumes)) {
+    if (key->IsIn(kubernetes::kCrdFolder) || key->IsIn(kubernetes::kVolumes)) {
       const bool is_volume = key->IsIn(kubernetes::kVolumes);
       saved_[name] = {.is_restored = is_restored,
                       .is_deleted_with_claim =
@@ -97,8 +97,8 @@ class RelatedKeyFinder {
                     std::string_view value) {
     const std::optional<kubernetes::Object> object = kubernetes::ParseObject(value);
     if (object) uids_.push_back(object->uid);
-    if (key.IsIn(kubernetes::kDefinitions)) uids_.emplace_back(key.name);
-    if (key.is_custom()) definitions_.insert(key.KeyOf(kubernetes::kDefinitions, key.Resource()));
+    if (key.IsIn(kubernetes::kCrdFolder)) uids_.emplace_back(key.name);
+    if (key.is_custom()) definitions_.insert(key.KeyOf(kubernetes::kCrdFolder, key.Resource()));
     if (!key.is_claim() && !key.IsIn(kubernetes::kServices)) return;
     if (!kubernetes::EncryptionMark(value).empty()) ++unreadable_;
     if (!object) return;

@@ -74,14 +74,14 @@ Result<std::unique_ptr<OpenedSource>> OpenSource(const SourceOptions& wanted,
   history::StateBefore state{request};
   if (wanted.before) {
     history::EventSearch search = *wanted.before;
-    const Result<std::int64_t> living_revision = ReadCurrentRevision(context, selector);
+    const Result<std::int64_t> live_revision = ReadCurrentRevision(context, selector);
     // A named incident needs no revision, so the user may lack the permission for this key. Any
     // other error would recur in the plan, after the slow work of assembling the state.
     const bool can_continue =
-        !search.incident.empty() && living_revision.status().code() == Code::kPermissionDenied;
-    if (!living_revision.ok() && !can_continue)
-      return living_revision.error().WithContext("read the revision of the cluster");
-    search.living_revision = living_revision.ok() ? *living_revision : 0;
+        !search.incident.empty() && live_revision.status().code() == Code::kPermissionDenied;
+    if (!live_revision.ok() && !can_continue)
+      return live_revision.error().WithContext("read the revision of the cluster");
+    search.live_revision = live_revision.ok() ? *live_revision : 0;
     WARDEN_ASSIGN_OR_RETURN(
         state, history::FindStateBefore(request, search, selector, options.encryption, env));
   }

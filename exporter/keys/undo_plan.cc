@@ -86,7 +86,7 @@ class DependencyCheck {
     if (!content) return;
     content->erase("metadata");
     CollectStrings(*content, added.strings);
-    const std::string volume = key->is_claim() ? FindLivingVolume(*key, value, live_) : "";
+    const std::string volume = key->is_claim() ? FindLiveVolume(*key, value, live_) : "";
     if (volume.empty()) return;
     added.volume = key->KeyOf(kubernetes::kVolumes, volume);
     const auto stored = kubernetes::Decode(live_.Read(added.volume).value_or(""));

@@ -139,7 +139,7 @@ class VolumeGuard {
       Refuse(name, "the live claim is encrypted, so its volume is unknown", kPassEncryptionConfig);
       return false;
     }
-    const std::string volume = FindLivingVolume(key, now, live_);
+    const std::string volume = FindLiveVolume(key, now, live_);
     if (volume.empty()) return true;
     Refuse(name, "the old claim would release the live volume " + ToSingleLine(volume),
            AdviseOnNewClaim(key, old, now, live_));
@@ -257,7 +257,7 @@ std::string FormatRetain(const std::string& volume) {
   return FormatVolumePatch(volume, R"({"persistentVolumeReclaimPolicy":"Retain"})");
 }
 
-std::string FindLivingVolume(const ObjectKey& key, std::string_view claim, LivingObjects& live) {
+std::string FindLiveVolume(const ObjectKey& key, std::string_view claim, LivingObjects& live) {
   std::string volume = ReadField(claim, "spec.volumeName");
   if (!volume.empty()) {
     const bool exists = live.Read(key.KeyOf(kubernetes::kVolumes, volume)).has_value();
@@ -278,7 +278,7 @@ Remedy AdviseOnNewClaim(const ObjectKey& key, std::string_view old, std::string_
   if (!kubernetes::ParseObject(old) || !kubernetes::ParseObject(claim))
     return kPassEncryptionConfig;
   const std::string old_volume = ReadField(old, "spec.volumeName");
-  const std::string new_volume = FindLivingVolume(key, claim, live);
+  const std::string new_volume = FindLiveVolume(key, claim, live);
   const auto kept =
       old_volume.empty() ? std::nullopt : live.Read(key.KeyOf(kubernetes::kVolumes, old_volume));
   if (!kept) {

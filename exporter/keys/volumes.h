@@ -24,8 +24,8 @@ std::string FormatRetain(const std::string& volume);
 
 // Returns the name of the live volume that is bound to or reserved for a live PVC, or an empty
 // string. `claim` is the PVC's decrypted value.
-std::string FindLivingVolume(const kubernetes::ObjectKey& key, std::string_view claim,
-                             LivingObjects& live);
+std::string FindLiveVolume(const kubernetes::ObjectKey& key, std::string_view claim,
+                           LivingObjects& live);
 
 // Explains how to get the `old` PVC back, without losing a volume, after `claim` took its name.
 Remedy AdviseOnNewClaim(const kubernetes::ObjectKey& key, std::string_view old,

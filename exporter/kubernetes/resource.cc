@@ -140,7 +140,7 @@ std::string ObjectKey::KeyOf(std::string_view in, std::string_view path) const {
 std::vector<std::string> ObjectKey::Containers() const {
   std::vector<std::string> keys;
   if (!name_space.empty()) keys.push_back(KeyOf(kNamespaces, name_space));
-  if (is_custom()) keys.push_back(KeyOf(kDefinitions, Resource()));
+  if (is_custom()) keys.push_back(KeyOf(kCrdFolder, Resource()));
   return keys;
 }
 

@@ -13,7 +13,7 @@ inline constexpr std::string_view kNamespaces = "namespaces/";
 inline constexpr std::string_view kClaims = "persistentvolumeclaims/";
 inline constexpr std::string_view kVolumes = "persistentvolumes/";
 inline constexpr std::string_view kServices = "services/specs/";
-inline constexpr std::string_view kDefinitions = "apiextensions.k8s.io/customresourcedefinitions/";
+inline constexpr std::string_view kCrdFolder = "apiextensions.k8s.io/customresourcedefinitions/";
 
 // The parts of a key ROOT/[GROUP/]PLURAL/[NAMESPACE/]NAME. They are views into the key.
 struct ObjectKey {
@@ -40,7 +40,7 @@ struct ObjectKey {
 
   bool IsIn(std::string_view in) const { return folder.substr(root.size()) == in; }
   bool is_namespace() const { return IsIn(kNamespaces); }
-  bool is_container() const { return is_namespace() || IsIn(kDefinitions); }
+  bool is_container() const { return is_namespace() || IsIn(kCrdFolder); }
   bool is_claim() const { return Is("persistentvolumeclaims"); }
   // Whether a CRD defines the resource.
   bool is_custom() const;

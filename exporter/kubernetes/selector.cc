@@ -116,7 +116,7 @@ bool Selector::needs_definitions() const {
 
 void Selector::Define(std::string_view key, std::string_view value,
                       const EncryptionKeys& encryption) {
-  const auto object = key.find(kDefinitions) == key.npos ? std::nullopt : ParseKey(key);
+  const auto object = key.find(kCrdFolder) == key.npos ? std::nullopt : ParseKey(key);
   if (!object) return;
   std::string buffer;
   const Result<Decoded> crd = Decode(encryption.Open(key, value, buffer));

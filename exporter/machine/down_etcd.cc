@@ -62,7 +62,7 @@ DownEtcd InspectDownEtcd(Files& files, const InstalledEtcd& etcd) {
   }
   const auto is_locked = IfPresent(files.IsLocked(datadir::DatabaseIn(etcd.data_dir)));
   if (is_locked.ok()) down.is_running = is_locked->value_or(false);
-  const auto version = FindProgramVersion(etcd, env).IgnoreError("it is then not compared");
+  const auto version = FindBinaryVersion(etcd, env).IgnoreError("it is then not compared");
   down.setup = ReadEtcdSetup(etcd, version.value_or(""), down.log, down.is_running == true, env);
   // A full disk can also keep the error out of the log.
   const Files::Path directory = etcd.wal_dir.value_or(etcd.data_dir);

@@ -88,7 +88,7 @@ bool IsLoopbackUrl(const std::string& url) {
           (address->host.starts_with("127.") && ParseIpAddress(address->host).ok()));
 }
 
-std::string FindFaultOfPeerUrl(const std::string& url, const std::vector<std::string>& other) {
+std::string FindPeerUrlProblem(const std::string& url, const std::vector<std::string>& other) {
   const Result<HostAndPort> address = ParseHostAndPort(url);
   if (url.starts_with("unix")) return "";
   if (!address.ok() || (!url.starts_with("http://") && !url.starts_with("https://"))) {
@@ -132,7 +132,7 @@ Finding CheckPeerAddresses(const InstalledEtcd& etcd, const StartConditions& con
     return AddressFinding(Severity::kNotChecked, "the settings have no peer URL");
   }
   for (const std::string& url : etcd.peer_urls) {
-    const std::string fault = FindFaultOfPeerUrl(url, conditions.other_peer_urls);
+    const std::string fault = FindPeerUrlProblem(url, conditions.other_peer_urls);
     if (fault.empty()) continue;
     return AddressFinding(Severity::kError, Join({"the peer URL", url, fault}, " "),
                           "set --initial-advertise-peer-urls to an address of this host");

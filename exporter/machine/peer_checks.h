@@ -18,7 +18,7 @@ Finding CheckPeerAddresses(const InstalledEtcd& etcd, const StartConditions& con
 
 // Explains why members with the `other` peer URLs could not connect to `url`, judging only by its
 // form. Returns an empty string if they could. Pure.
-std::string FindFaultOfPeerUrl(const std::string& url, const std::vector<std::string>& other);
+std::string FindPeerUrlProblem(const std::string& url, const std::vector<std::string>& other);
 
 // Whether the two lists contain URLs that resolve to the same address and port.
 bool ShareAnAddress(const std::vector<std::string>& one, const std::vector<std::string>& other,

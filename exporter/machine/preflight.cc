@@ -44,7 +44,7 @@ Finding CheckForceNewCluster(const InstalledEtcd& etcd, const StartConditions& c
 Finding CheckBinaryVersion(const InstalledEtcd& etcd, const StartConditions& conditions,
                            const Env& env) {
   Finding finding{.severity = Severity::kNotChecked, .subject = kVersionCheck};
-  const Result<std::string> version = FindProgramVersion(etcd, env);
+  const Result<std::string> version = FindBinaryVersion(etcd, env);
   if (!version.ok()) {
     finding.found = version.error().message();
     return finding;
@@ -70,7 +70,7 @@ Finding CheckBinaryVersion(const InstalledEtcd& etcd, const StartConditions& con
 
 }  // namespace
 
-Result<std::string> FindProgramVersion(const InstalledEtcd& etcd, const Env& env) {
+Result<std::string> FindBinaryVersion(const InstalledEtcd& etcd, const Env& env) {
   if (!etcd.image_version.empty()) return etcd.image_version;
   if (etcd.program.empty())
     return NotUnderstood("cannot determine the etcd version from its settings");

@@ -33,7 +33,7 @@ struct StartConditions {
 };
 
 // The version of the binary or image that the settings specify, such as "3.5.21".
-Result<std::string> FindProgramVersion(const InstalledEtcd& etcd, const Env& env);
+Result<std::string> FindBinaryVersion(const InstalledEtcd& etcd, const Env& env);
 
 // Checks whether etcd would start with its settings, and whether the other members would reach it.
 // Changes nothing. A check without evidence has the severity kNotChecked.

@@ -98,7 +98,7 @@ Result<std::vector<Files::Path>> ListEtcdProcesses(const SettingsFiles& files) {
   return found;
 }
 
-Files::Path FindRunningProgram(const SettingsFiles& files, const Files::Path& data_dir) {
+Files::Path FindRunningBinary(const SettingsFiles& files, const Files::Path& data_dir) {
   const FileIdentity database = IdentityOfFile(files.files(), datadir::DatabaseIn(data_dir));
   const auto processes = ListEtcdProcesses(files).IgnoreError("empty also means not visible");
   if (!database || !processes) return {};

@@ -22,6 +22,6 @@ Result<std::vector<EtcdProcess>> FindProcesses(const SettingsFiles& files);
 
 // Returns "/proc/PID/exe" of the etcd that has the database of this data directory open. The path
 // also leads into a container. Empty: there is no such process, or it cannot be seen.
-Files::Path FindRunningProgram(const SettingsFiles& files, const Files::Path& data_dir);
+Files::Path FindRunningBinary(const SettingsFiles& files, const Files::Path& data_dir);
 
 }  // namespace warden::machine

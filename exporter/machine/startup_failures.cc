@@ -65,7 +65,7 @@ const std::vector<StartupFailure> kStartupFailures = {
                   "incompatible with current running cluster", ".0\" is not supported"},
      .meaning = "this etcd version does not match the data or the cluster",
      .advice = ThenRecover("install the etcd version that the cluster last ran")},
-    {.cause = EndCause::kSetBack,
+    {.cause = EndCause::kRolledBack,
      .name = "set-back",
      .patterns = {"tocommit("},
      .meaning = "the member's data was wiped or rolled back",

@@ -25,7 +25,7 @@ enum class EndCause : std::uint8_t {
   kDataInUse,
   kV2Data,
   kVersionMismatch,
-  kSetBack,  // the leader knows that the member had entries that its WAL now lacks
+  kRolledBack,  // the leader knows that the member had entries that its WAL now lacks
   kDatabaseBehind,
   kSnapshotMissing,
   kWalCorrupt,

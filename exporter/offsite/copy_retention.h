@@ -17,8 +17,8 @@ bool CanUpload(const backup::Brief* local);
 bool IsHeldByThisHost(const Round& round, const backup::Summary& local, const backup::Brief& copy);
 
 // Why the copy is kept regardless of the rules, or "" if the rules decide.
-std::string ExplainHold(const Round& round, const Sharing& sharing, const backup::Summary& local,
-                        const backup::Brief& copy);
+std::string ExplainRetentionExemption(const Round& round, const Sharing& sharing,
+                                      const backup::Summary& local, const backup::Brief& copy);
 
 // One decision per copy, newest first. Empty if the destination has no retention.
 std::vector<backup::RetentionDecision> DecideOnCopies(const Round& round,

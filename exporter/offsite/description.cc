@@ -86,7 +86,7 @@ void DestinationRecords::Add(const std::string& name, std::string_view text,
   if (!json.ok()) return damaged.push_back(name);
   const std::string signed_text = SignedRecordText(name, *json);
   const std::optional<std::string> digest = FindString(*json, backup::kKeyedDigestField);
-  const ManifestProof proof = ProveSignedRecord(name, *json, keys);
+  const ManifestProof proof = VerifySignedRecord(name, *json, keys);
   if (name.starts_with(kDescriptionPrefix)) {
     Result<Description> description = ReadRecord<Description>(*json);
     if (!description.ok() || description->Ids().empty()) return;
@@ -185,8 +185,8 @@ std::string FormatSignedRecord(const std::string& name, Json record, const Diges
   return FormatRecord(record);
 }
 
-ManifestProof ProveSignedRecord(const std::string& name, const ParsedJson& record,
-                                const DigestKeys& keys) {
+ManifestProof VerifySignedRecord(const std::string& name, const ParsedJson& record,
+                                 const DigestKeys& keys) {
   const std::optional<std::string> digest = FindString(record, backup::kKeyedDigestField);
   if (keys.empty()) return ManifestProof::kNoKey;
   if (!digest) return ManifestProof::kUnsigned;

@@ -98,8 +98,8 @@ inline constexpr std::string_view kMarksPrefix = "marks.";
 std::string MarksPrefix(const std::string& backup_id);
 // Returns the file's contents. The signature also covers `name`.
 std::string FormatSignedRecord(const std::string& name, Json record, const DigestKeys& keys);
-backup::ManifestProof ProveSignedRecord(const std::string& name, const ParsedJson& record,
-                                        const DigestKeys& keys);
+backup::ManifestProof VerifySignedRecord(const std::string& name, const ParsedJson& record,
+                                         const DigestKeys& keys);
 
 bool ShareAnId(const ClusterIds& one, const ClusterIds& other);
 // "5e2b0c0e6f4f7d11, cdf818194e3a8c32"

@@ -20,7 +20,7 @@ namespace warden::offsite {
 namespace {
 
 Rclone FolderOf(const config::DestinationConfig& destination, std::string_view folder) {
-  return MakeRclone(Below(destination, folder));
+  return MakeRclone(WithSubfolder(destination, folder));
 }
 
 // A reader may be unable to write to the backup directory, and a service to any other, so try both.
@@ -247,7 +247,7 @@ Status Destination::WriteRecordFile(const std::string& prefix, const Json& recor
   WARDEN_ASSIGN_OR_RETURN(const auto scratch, MakeScratch(files_, source_));
   WARDEN_RETURN_IF_ERROR(WriteAtomically(files_, scratch->path() / name, text));
   WARDEN_RETURN_IF_ERROR(
-      SendParcel(Below(config_, kMetaName), files_, {scratch->path(), {name}}, deadline));
+      SendBatch(WithSubfolder(config_, kMetaName), files_, {scratch->path(), {name}}, deadline));
   records_.Add(name, text, keys_);
   return {};
 }

@@ -19,7 +19,7 @@ constexpr const char* kApiServerManifestPath = "/etc/kubernetes/manifests/kube-a
 Result<FileVersion> ParseFileRecord(const std::string& name, std::string_view text,
                                     const DigestKeys& keys) {
   WARDEN_ASSIGN_OR_RETURN(const ParsedJson json, ParseRecordText(text));
-  if (!keys.empty() && ProveSignedRecord(name, json, keys) != backup::ManifestProof::kProven)
+  if (!keys.empty() && VerifySignedRecord(name, json, keys) != backup::ManifestProof::kProven)
     return Status(Code::kDataLoss, "it is not signed with the manifest key");
   WARDEN_ASSIGN_OR_RETURN(FileVersion version, ReadRecord<FileVersion>(json));
   if (version.RecordName() != name) return Status(Code::kDataLoss, "the file was renamed");

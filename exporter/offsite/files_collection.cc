@@ -115,10 +115,10 @@ class FilesCollection final : public Collection {
         continue;
       }
       const config::DestinationConfig files_destination =
-          Below(round_.config(), backup::kFilesName);
+          WithSubfolder(round_.config(), backup::kFilesName);
       WARDEN_RETURN_IF_ERROR(WriteAtomically(round_.files(), scratch_ / name, *bytes));
-      WARDEN_RETURN_IF_ERROR(SendParcel(files_destination, round_.files(), {scratch_, {name}},
-                                        round_.Limit(bytes->size())));
+      WARDEN_RETURN_IF_ERROR(SendBatch(files_destination, round_.files(), {scratch_, {name}},
+                                       round_.Limit(bytes->size())));
       WARDEN_RETURN_IF_ERROR(round_.files().Remove(scratch_ / name));
       survey_.listing[name] = ObjectState::kVerified;
     }

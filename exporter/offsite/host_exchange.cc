@@ -22,7 +22,7 @@ constexpr std::ptrdiff_t kPrunedIdsMax = 1'000;
 constexpr int kHostListingsMax = 3;
 
 config::DestinationConfig HostsFolder(const Round& round) {
-  return Below(Below(round.config(), kMetaName), "hosts");
+  return WithSubfolder(WithSubfolder(round.config(), kMetaName), "hosts");
 }
 
 Status SaveHostTable(const Round& round) {
@@ -44,7 +44,7 @@ Result<HostRecord> DownloadHostRecord(const Round& round, const std::string& nam
       const std::string text,
       MakeRclone(HostsFolder(round)).Read(name, kHostRecordBytesMax, round.Limit()));
   WARDEN_ASSIGN_OR_RETURN(const ParsedJson json, ParseRecordText(text));
-  const backup::ManifestProof proof = ProveSignedRecord(name, json, round.destination.keys());
+  const backup::ManifestProof proof = VerifySignedRecord(name, json, round.destination.keys());
   if (proof != backup::ManifestProof::kProven && proof != backup::ManifestProof::kNoKey) {
     return Status(Code::kDataLoss, "it is not signed with a key in manifest_key_file",
                   "give all hosts the same keys");
@@ -225,7 +225,7 @@ Status UploadHostRecord(Round& round, HostRecord record) {
       TemporaryDirectory::Create(round.files(), round.directory() / backup::kSpoolName));
   WARDEN_RETURN_IF_ERROR(WriteAtomically(round.files(), scratch->path() / name, text));
   WARDEN_RETURN_IF_ERROR(
-      SendParcel(HostsFolder(round), round.files(), {scratch->path(), {name}}, round.Limit()));
+      SendBatch(HostsFolder(round), round.files(), {scratch->path(), {name}}, round.Limit()));
   hosts.listed.insert(name);
   hosts.own.record = std::move(record);
   hosts.is_published = true;

@@ -8,24 +8,24 @@
 namespace warden::offsite {
 namespace {
 
-constexpr std::size_t kParcelFileBytesMax = std::size_t{1} << 30;
+constexpr std::size_t kUploadBatchFileBytesMax = std::size_t{1} << 30;
 
 Status UploadDiffers(const std::string& name, const std::string& detail) {
   return {Code::kDataLoss,
           fmt::format("{} at the destination differs from the uploaded file: {}", name, detail)};
 }
 
-Status ReadParcelBack(const Rclone& rclone, Files& files, const Parcel& parcel,
-                      const Deadline& deadline) {
+Status ReadBatchBack(const Rclone& rclone, Files& files, const UploadBatch& batch,
+                     const Deadline& deadline) {
   std::vector<RemoteFile> wanted;
-  wanted.reserve(parcel.names.size());
-  for (const std::string& name : parcel.names) wanted.push_back({.name = name});
-  const Files::Path back = parcel.directory / "back";
-  WARDEN_RETURN_IF_ERROR(rclone.DownloadAll(wanted, back, deadline, kParcelFileBytesMax));
-  for (const std::string& name : parcel.names) {
+  wanted.reserve(batch.names.size());
+  for (const std::string& name : batch.names) wanted.push_back({.name = name});
+  const Files::Path back = batch.directory / "back";
+  WARDEN_RETURN_IF_ERROR(rclone.DownloadAll(wanted, back, deadline, kUploadBatchFileBytesMax));
+  for (const std::string& name : batch.names) {
     WARDEN_ASSIGN_OR_RETURN(const std::string sent,
-                            files.ReadAll(parcel.directory / name, kParcelFileBytesMax));
-    const Result<std::string> copy = files.ReadAll(back / name, kParcelFileBytesMax);
+                            files.ReadAll(batch.directory / name, kUploadBatchFileBytesMax));
+    const Result<std::string> copy = files.ReadAll(back / name, kUploadBatchFileBytesMax);
     if (!copy.ok()) return UploadDiffers(name, "it cannot be read back");
     if (*copy != sent) return UploadDiffers(name, "its contents changed");
   }
@@ -34,18 +34,19 @@ Status ReadParcelBack(const Rclone& rclone, Files& files, const Parcel& parcel,
 
 }  // namespace
 
-config::DestinationConfig Below(config::DestinationConfig destination, std::string_view folder) {
+config::DestinationConfig WithSubfolder(config::DestinationConfig destination,
+                                        std::string_view folder) {
   if (!folder.empty()) destination.remote = AsDirectory(destination.remote).append(folder);
   return destination;
 }
 
-Status SendParcel(const config::DestinationConfig& destination, Files& files, const Parcel& parcel,
-                  const Deadline& deadline) {
+Status SendBatch(const config::DestinationConfig& destination, Files& files,
+                 const UploadBatch& batch, const Deadline& deadline) {
   const Rclone rclone = MakeRclone(destination);
-  WARDEN_RETURN_IF_ERROR(rclone.UploadAll(parcel.directory, parcel.names, deadline));
+  WARDEN_RETURN_IF_ERROR(rclone.UploadAll(batch.directory, batch.names, deadline));
   const bool reads_back = destination.proof != config::CopyProof::kHash &&
                           AbilitiesOf(destination).must_read && rclone.NeedsProcess();
-  return reads_back ? ReadParcelBack(rclone, files, parcel, deadline) : Status();
+  return reads_back ? ReadBatchBack(rclone, files, batch, deadline) : Status();
 }
 
 Result<std::string> SendFile(const config::DestinationConfig& destination, const Files::Path& from,

@@ -12,16 +12,17 @@
 namespace warden::offsite {
 
 // A folder of the destination, with the same settings. An empty name means the destination itself.
-config::DestinationConfig Below(config::DestinationConfig destination, std::string_view folder);
+config::DestinationConfig WithSubfolder(config::DestinationConfig destination,
+                                        std::string_view folder);
 
 // Small files that are uploaded with a single rclone call, in any order.
-struct Parcel {
+struct UploadBatch {
   Files::Path directory;           // temporary; files are also read back into it
   std::vector<std::string> names;  // relative to `directory` and to the destination
 };
 
-Status SendParcel(const config::DestinationConfig& destination, Files& files, const Parcel& parcel,
-                  const Deadline& deadline);
+Status SendBatch(const config::DestinationConfig& destination, Files& files,
+                 const UploadBatch& batch, const Deadline& deadline);
 
 // Uploads a file of any size. Returns how it was verified: "hash", "full", or "" if the credentials
 // are write-only.

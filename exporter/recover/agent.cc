@@ -20,7 +20,7 @@
 #include "exporter/machine/listens.h"
 #include "exporter/recover/empty_node.h"
 #include "exporter/recover/inspector.h"
-#include "exporter/recover/link_ends.h"
+#include "exporter/recover/link_adapters.h"
 #include "exporter/recover/member_steps.h"
 #include "exporter/recover/readiness.h"
 #include "exporter/recover/salvage.h"
@@ -92,7 +92,7 @@ class Agent {
     if (!urls.empty() && urls != MemberOf(etcd_).peer_urls) etcd_.peer_urls = urls;
     const etcd::ClusterOptions access = AccessTo(request.members);
     switch (request.step) {
-      case Step::kAsk: {
+      case Step::kQueryCluster: {
         LiveView view = QueryCluster(local_access_, env_.clock, stop_);
         if (!request.members.empty()) AddPreflight(etcd_, request.members, env_, view);
         return WriteRecord(view);
@@ -118,7 +118,7 @@ class Agent {
         return SalvagePages();
       case Step::kCountLaterWrites: {
         WARDEN_ASSIGN_OR_RETURN(const auto count,
-                                CountWritesAfter(request.last_puts, LogDirectoryOf(etcd_), env_));
+                                CountWritesAfter(request.last_puts, WalDirectoryOf(etcd_), env_));
         return Json{{"count", WriteValue(count)}};
       }
       case Step::kReplace:
@@ -153,7 +153,7 @@ class Agent {
                             .timeout = timeout_};
     switch (request.step) {
       case Step::kStart:
-        inspector_->NoteStart();
+        inspector_->MarkLogBeforeStart();
         return steps.Start();
       case Step::kShowLog:
         return steps.ShowLog();
@@ -198,12 +198,12 @@ class Agent {
       case Step::kPreviewUndo:
         return steps.PreviewUndo(request);
       case Step::kUndo:
-        inspector_->NoteStart();
+        inspector_->MarkLogBeforeStart();
         if (request.undo_stage == restore::UndoStage::kStart)
           WARDEN_RETURN_IF_ERROR(EmptyNode().KeepKubeletStopped());
         return steps.Undo(request, journal_.was_running && !request.stays_stopped);
       default:
-        if (request.stage == restore::Stage::kStarting) inspector_->NoteStart();
+        if (request.stage == restore::Stage::kStarting) inspector_->MarkLogBeforeStart();
         WARDEN_RETURN_IF_ERROR(steps.Advance(request));
         return request.stage == restore::Stage::kResuming ? EmptyNode().Finish() : Status();
     }
@@ -349,7 +349,7 @@ class Agent {
 
   Status CheckWriteAccess() const {
     // A container's helper runs as etcd's user but has more access, so a test write is not enough.
-    if (etcd_.supervisor && IsClosedTo(etcd_.data_dir, EffectiveUser())) {
+    if (etcd_.supervisor && IsUnwritableBy(etcd_.data_dir, EffectiveUser())) {
       return Refusal("etcd cannot write to " + etcd_.data_dir.string(),
                      fmt::format("change its owner to user {}", EffectiveUser()));
     }
@@ -374,7 +374,7 @@ class Agent {
     WARDEN_RETURN_IF_ERROR(Clear(paths_.scratch));
     WARDEN_ASSIGN_OR_RETURN(
         const salvage::PartialReport report,
-        salvage::RebuildPartial(datadir::DatabaseIn(etcd_.data_dir), LogDirectoryOf(etcd_),
+        salvage::RebuildPartial(datadir::DatabaseIn(etcd_.data_dir), WalDirectoryOf(etcd_),
                                 Salvage().output(), env_));
     return WriteRecord(report);
   }

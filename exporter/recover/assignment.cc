@@ -95,7 +95,7 @@ class Assigner {
       }
       RefuseUnknown(i, remedy);
     }
-    if (decision_.to_restore.empty() && decision_.obstacles.empty() && !options_.needs_no_hosts) {
+    if (decision_.to_restore.empty() && decision_.blockers.empty() && !options_.needs_no_hosts) {
       Refuse("no host is left for the cluster",
              {"specify the hosts with --host NAME=SSH-TARGET. To restore onto members with new "
               "names, use `restore plan --initial-cluster`; see ",
@@ -105,13 +105,13 @@ class Assigner {
 
  private:
   void Refuse(std::string cause, Remedy remedy) {
-    decision_.obstacles.push_back(Refusal(std::move(cause), std::move(remedy)));
+    decision_.blockers.push_back(Refusal(std::move(cause), std::move(remedy)));
   }
   // Adds the blockers to the decision, and returns whether there were any.
-  bool RefuseAll(std::size_t i, const std::vector<Status>& obstacles) {
-    for (const Status& each : obstacles)
-      decision_.obstacles.push_back(each.WithContext(members_[i].Label()));
-    return !obstacles.empty();
+  bool RefuseAll(std::size_t i, const std::vector<Status>& blockers) {
+    for (const Status& each : blockers)
+      decision_.blockers.push_back(each.WithContext(members_[i].Label()));
+    return !blockers.empty();
   }
 
   bool IsRestoredManually(const MemberFacts& member) const {
@@ -210,7 +210,7 @@ class Assigner {
                " to rebuild the cluster at the new ones. After a rebuild, update the daemon's "
                "`endpoints`, restart it, and run `backup adopt`");
     for (const std::size_t i : decision_.With({Condition::kNotWorking}))
-      RefuseAll(i, members_[i].view.obstacles);
+      RefuseAll(i, members_[i].view.blockers);
     return true;
   }
 
@@ -228,7 +228,7 @@ class Assigner {
     if (RefusePortConflict(i) || RefuseMisconfigured(i)) return true;
     if (decision_.members[i].condition != Condition::kWorking && RefuseIfPartitioned(i))
       return true;
-    return RefuseAll(i, members_[i].view.obstacles);
+    return RefuseAll(i, members_[i].view.blockers);
   }
 
   bool RefuseStart(std::size_t i) {
@@ -238,7 +238,7 @@ class Assigner {
     if (member.readiness && RefuseAll(i, member.readiness->start)) return true;
     // A rolled-back member can start once the leader that tracked its progress is gone.
     const bool is_rolled_back =
-        host_facts.end && host_facts.end->cause == machine::EndCause::kSetBack;
+        host_facts.end && host_facts.end->cause == machine::EndCause::kRolledBack;
     if (!host_facts.has_failed_start || is_rolled_back) return false;
     // Only another start shows whether the operator has fixed the host or the settings.
     if (host_facts.end && NeedsOperator(host_facts.end->cause)) return false;
@@ -292,7 +292,7 @@ class Assigner {
     if (!member.host_facts) {
       Status unknown = member.failure.WithContext("the state of " + member.Label() + " is unknown");
       if (!survey_.has_workload) unknown = unknown.AndRemedy(AdviseOnHost(member, remedy));
-      decision_.obstacles.push_back(std::move(unknown));
+      decision_.blockers.push_back(std::move(unknown));
     } else if (const std::string& mount = member.host_facts->missing_mount; !mount.empty()) {
       Refuse(
           member.Label() + ": the data disk is not mounted at " + mount,

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "exporter/recover/fleet.h"
+#include "exporter/recover/agent_pool.h"
 #include "exporter/recover/options.h"
 
 namespace warden::recover {

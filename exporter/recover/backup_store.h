@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "exporter/recover/situation.h"
+#include "exporter/recover/cluster_survey.h"
 #include "exporter/restore/planner.h"
 
 namespace warden::recover {
@@ -15,8 +15,8 @@ class BackupStore {
  public:
   virtual ~BackupStore() = default;
 
-  // Fills in the survey's `states`, `empty_stores` and `lineage`. A store that cannot be read is
-  // added to `empty_stores` with its error.
+  // Fills in the survey's `states`, `unusable_stores` and `lineage`. A store that cannot be read is
+  // added to `unusable_stores` with its error.
   virtual void List(ClusterSurvey& survey) = 0;
   // Adds samples at `points` to the state's history. Unreadable samples are skipped, so comparisons
   // that need them return "unknown".

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "exporter/mvcc/compare.h"
-#include "exporter/recover/situation.h"
+#include "exporter/recover/cluster_survey.h"
 
 namespace warden::recover {
 

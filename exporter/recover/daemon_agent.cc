@@ -7,9 +7,9 @@
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/record_store.h"
 #include "exporter/recover/daemon_request.h"
-#include "exporter/recover/link_ends.h"
+#include "exporter/recover/direct_store.h"
+#include "exporter/recover/link_adapters.h"
 #include "exporter/recover/planning.h"
-#include "exporter/recover/stored.h"
 #include "exporter/snapshot/stored_file.h"
 
 namespace warden::recover {
@@ -36,7 +36,7 @@ class DaemonAgent {
         store_.List(found);
         store_.AddLoss(found, env_.clock.Now());
         return WriteRecord(
-            StoreListing{found.states, found.empty_stores, found.lineage, found.loss});
+            StoreListing{found.states, found.unusable_stores, found.lineage, found.loss});
       }
       case DaemonStep::kSample:
         store_.Sample(request.points, state);

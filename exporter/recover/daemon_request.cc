@@ -70,7 +70,7 @@ void OpenedCluster::ListFields(RecordFields& fields) {
 
 void StoreListing::ListFields(RecordFields& fields) {
   fields("states", states);
-  fields("empty_places", empty_stores);
+  fields("empty_places", unusable_stores);
   fields("lineage", lineage);
   fields("loss", loss);
 }

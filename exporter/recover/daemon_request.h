@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "exporter/recover/cluster_survey.h"
 #include "exporter/recover/request.h"
-#include "exporter/recover/situation.h"
 #include "exporter/restore/planner.h"
 
 namespace warden::recover {
@@ -48,7 +48,7 @@ struct OpenedCluster {
 
 struct StoreListing {
   std::vector<BackupState> states;
-  std::vector<UnusableStore> empty_stores;
+  std::vector<UnusableStore> unusable_stores;
   backup::Lineage lineage;
   std::optional<diagnosis::DataLoss> loss;
 

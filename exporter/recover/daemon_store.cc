@@ -43,14 +43,14 @@ void AddListings(std::vector<std::pair<std::string, StoreListing>> listings,
       state.daemon = place;
       AddStateOnce(state, survey);
     }
-    for (UnusableStore& store : listing.empty_stores) {
+    for (UnusableStore& store : listing.unusable_stores) {
       store.daemon = place;
       const bool is_listed =
-          std::ranges::any_of(survey.empty_stores, [&](const UnusableStore& other) {
+          std::ranges::any_of(survey.unusable_stores, [&](const UnusableStore& other) {
             return other.daemon != store.daemon && other.Place() == store.Place() &&
                    other.failure.ok() == store.failure.ok();
           });
-      if (!is_listed) survey.empty_stores.push_back(store);
+      if (!is_listed) survey.unusable_stores.push_back(store);
     }
     for (const backup::RestoredCluster& restore : listing.lineage.restores()) {
       if (std::ranges::count(restores, restore) == 0) restores.push_back(restore);
@@ -102,7 +102,7 @@ void DaemonStore::List(ClusterSurvey& survey) {
     const Result<ParsedJson> response = client->Ask({.step = DaemonStep::kList});
     const auto read = response.ok() ? ReadRecord<StoreListing>(*response) : response.error();
     StoreListing listing = read.ok() ? *read : StoreListing();
-    if (!read.ok()) listing.empty_stores.push_back({"", read.error()});
+    if (!read.ok()) listing.unusable_stores.push_back({"", read.error()});
     listings.emplace_back(client->place(), std::move(listing));
   }
   AddListings(std::move(listings), survey);

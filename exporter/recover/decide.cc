@@ -57,7 +57,7 @@ class Decider {
 
  private:
   void AddReason(std::string reason) { decision_.reasons.push_back(std::move(reason)); }
-  void Refuse(Status obstacle) { decision_.obstacles.push_back(std::move(obstacle)); }
+  void Refuse(Status blocker) { decision_.blockers.push_back(std::move(blocker)); }
   void Refuse(const std::string& cause, const Remedy& remedy) { Refuse(Refusal(cause, remedy)); }
   void RefuseSecondCluster() {
     const Status checked = CheckNoSecondCluster(survey_, decision_, options_);
@@ -363,7 +363,7 @@ class Decider {
     if (!sources.empty()) UseList(list);
     PlanRestoreOfAll(survey_, options_, decision_);
     RefuseSecondCluster();
-    return decision_.obstacles.empty();
+    return decision_.blockers.empty();
   }
 
   void RestoreNamedState() {
@@ -431,7 +431,7 @@ class Decider {
     std::vector<Status> failures;
     for (const BackupState& state : survey_.states) failures.push_back(state.failure);
     for (const MemberFacts& member : all_) failures.push_back(ExplainUnusable(member));
-    for (const UnusableStore& store : survey_.empty_stores) failures.push_back(store.failure);
+    for (const UnusableStore& store : survey_.unusable_stores) failures.push_back(store.failure);
     const auto failure = std::ranges::find(failures, false, &Status::ok);
     if (failure != failures.end()) return Refuse(*failure);
     Refuse("no member has usable data, and no backup was found",

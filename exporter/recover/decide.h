@@ -67,7 +67,7 @@ struct Decision {
   std::vector<std::string> reasons = {};
   // Problems that the strategy does not solve, each with a remedy. Any blocker makes the command
   // fail, although a repair of the other members may still run first.
-  std::vector<Status> obstacles = {};
+  std::vector<Status> blockers = {};
   Indexes to_start = {};
   Indexes to_replace = {};
   Indexes to_restore = {};

@@ -175,7 +175,7 @@ void LiveView::ListFields(RecordFields& fields) {
   fields("listening", listening);
   fields("silent", silent);
   fields("unresolved", unresolved);
-  fields("obstacles", obstacles);
+  fields("obstacles", blockers);
   fields("certificate", certificate);
   fields("restart_loop", restart_loop, Presence::kAdded);
 }

@@ -139,7 +139,7 @@ struct LiveView {
   std::vector<std::string> silent;           // peer URLs that neither accept nor refuse it
   std::vector<std::string> unresolved = {};  // peer URLs whose names do not resolve
   // Why etcd would not start on this host, with remedies.
-  std::vector<Status> obstacles;
+  std::vector<Status> blockers;
   std::string certificate;   // the preflight result for the peer certificate
   Status restart_loop = {};  // the kubelet keeps stopping this host's etcd after it became ready
 

@@ -283,7 +283,7 @@ class Guard {
         add(member.Label(), "not all of its files can be read");
       }
     }
-    for (const UnusableStore& store : survey_.empty_stores) {
+    for (const UnusableStore& store : survey_.unusable_stores) {
       if (store.failure.ok()) continue;
       add(store.destination.empty() ? "the backup directory"
                                     : "the destination " + store.destination,

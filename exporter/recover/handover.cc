@@ -130,7 +130,7 @@ void AddHandoverReadiness(const ClusterSurvey& survey, const Indexes& members, P
   for (const std::size_t i : members) {
     const MemberFacts& member = survey.members[i];
     if (!member.readiness) {
-      proposal.obstacles.push_back(ExplainUnreached(survey, member).WithContext(member.Label()));
+      proposal.blockers.push_back(ExplainUnreached(survey, member).WithContext(member.Label()));
       proposal.action = "The cluster is healthy, but a recovery could not read all members.";
       continue;
     }

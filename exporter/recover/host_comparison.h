@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "exporter/recover/situation.h"
+#include "exporter/recover/cluster_survey.h"
 
 namespace warden::recover {
 

@@ -40,7 +40,7 @@ Status HostInspector::WithNode(const std::function<void(machine::MemberNode&)>& 
 }
 
 std::string HostInspector::DescribeLogEnd() const {
-  const Result<datadir::LogState> log = datadir::ReadLog(env_.files, LogDirectoryOf(etcd_));
+  const Result<datadir::LogState> log = datadir::ReadLog(env_.files, WalDirectoryOf(etcd_));
   return log.ok() ? std::to_string(log->last_term) + "-" + std::to_string(log->last_index())
                   : "none";
 }
@@ -107,7 +107,7 @@ Readiness HostInspector::CheckRepair(const Members& members, const Credentials& 
   const auto database = Database::Open(env_.files, datadir::DatabaseIn(etcd_.data_dir));
   const Status login =
       database.ok() ? database->CheckLogin(credentials, env_.clock.Now(), env_.stop) : Status();
-  const Result<std::string> version = machine::FindProgramVersion(etcd_, env_);
+  const Result<std::string> version = machine::FindBinaryVersion(etcd_, env_);
   if (database.ok() && version.ok() && IsTooOld(*version, database->keys().contents())) {
     readiness.start.push_back(Refusal("etcd " + *version + " cannot start on data of etcd " +
                                           database->keys().contents().cluster_version,
@@ -121,7 +121,7 @@ Readiness HostInspector::CheckRepair(const Members& members, const Credentials& 
   return readiness;
 }
 
-void HostInspector::NoteStart() {
+void HostInspector::MarkLogBeforeStart() {
   log_before_start_ = machine::ReadEtcdLog(env_.files, etcd_);
 }
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "exporter/machine/member_node.h"
-#include "exporter/recover/look.h"
+#include "exporter/recover/inspection.h"
 #include "exporter/recover/request.h"
 
 namespace warden::recover {
@@ -34,7 +34,7 @@ class HostInspector {
   Readiness CheckRepair(const Members& members, const Credentials& credentials);
 
   // Call this before starting etcd, so that CheckStart() ignores the log lines of earlier runs.
-  void NoteStart();
+  void MarkLogBeforeStart();
   // Reports whether etcd has exited. Set `is_late` after the timeout: an etcd that is not running
   // then counts as exited, even if its log shows no error.
   Result<StartResult> CheckStart(bool is_late);

@@ -138,7 +138,7 @@ Status LostControlPlane::CheckNode(std::size_t member) {
   // The certificates are checked once they are extracted, so their absence is no problem yet.
   LiveView& view = agents_.survey().members[member].view;
   view.certificate.clear();
-  view.obstacles.clear();
+  view.blockers.clear();
   WARDEN_ASSIGN_OR_RETURN(const ParsedJson result, SendFiles(member, Step::kPreviewFiles));
   WARDEN_ASSIGN_OR_RETURN(FilesPreview preview, ReadRecord<FilesPreview>(result));
   Node& node = nodes_.at(member);
@@ -195,8 +195,8 @@ Status LostControlPlane::Inspect() {
   // Without SSH, the other nodes are assumed to be empty like this one.
   Indexes wanted = empty;
   if (!options_.uses_ssh) wanted.insert(wanted.end(), unreached.begin(), unreached.end());
-  obstacle_ = ReadNodes(*repository, wanted);
-  if (!obstacle_.ok()) return {};
+  blocker_ = ReadNodes(*repository, wanted);
+  if (!blocker_.ok()) return {};
   std::erase_if(empty, [&](std::size_t i) { return !nodes_.contains(i); });
   for (const std::size_t i : empty) {
     MemberFacts& member = survey.members[i];
@@ -205,7 +205,7 @@ Status LostControlPlane::Inspect() {
     member.failure = {};
   }
   WARDEN_RETURN_IF_ERROR(agents_.Open(empty));
-  obstacle_ = AgentPool::ForAll(empty, [&](std::size_t i) { return CheckNode(i); });
+  blocker_ = AgentPool::ForAll(empty, [&](std::size_t i) { return CheckNode(i); });
   return {};
 }
 

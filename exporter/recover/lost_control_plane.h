@@ -12,7 +12,7 @@
 
 #include "exporter/host_files/repository.h"
 #include "exporter/machine/api_server.h"
-#include "exporter/recover/fleet.h"
+#include "exporter/recover/agent_pool.h"
 #include "exporter/recover/proposal.h"
 
 namespace warden::recover {
@@ -26,7 +26,7 @@ class LostControlPlane {
   // Follows the survey, and adds the empty nodes' facts to it. Changes no node. Fails only as
   // AgentPool::Open does; other problems become the blocker.
   Status Inspect();
-  const Status& obstacle() const { return obstacle_; }
+  const Status& blocker() const { return blocker_; }
   bool has_nodes() const { return !nodes_.empty(); }
   // Returns the members whose hosts already have their files.
   Indexes WithoutEmptyNodes(Indexes members) const;
@@ -59,7 +59,7 @@ class LostControlPlane {
   const Env& env_;
   std::map<std::size_t, Node> nodes_;  // by index in the survey
   std::vector<Remedy> findings_;
-  Status obstacle_;
+  Status blocker_;
 };
 
 }  // namespace warden::recover

@@ -89,13 +89,13 @@ Files::Path FollowAllLinks(Files& files, const Files::Path& path) {
 
 Result<std::string> FindMissingMount(Files& files, const machine::InstalledEtcd& etcd) {
   const Files::Path data = FollowAllLinks(files, etcd.data_dir / "member");
-  const Files::Path log = FollowAllLinks(files, LogDirectoryOf(etcd));
+  const Files::Path log = FollowAllLinks(files, WalDirectoryOf(etcd));
   WARDEN_ASSIGN_OR_RETURN(const std::vector<std::string> points, ListMountPoints(files));
   for (const std::string& point : points) {
     if (!point.starts_with('/') || point == "/") continue;
     const Files::Path mount = datadir::Shortest(point);
     const auto is_on_disk = [&](const Files::Path& path) { return datadir::IsWithin(path, mount); };
-    const std::array paths = {etcd.data_dir / "member", LogDirectoryOf(etcd), data, log};
+    const std::array paths = {etcd.data_dir / "member", WalDirectoryOf(etcd), data, log};
     if (std::ranges::none_of(paths, is_on_disk)) continue;
     WARDEN_ASSIGN_OR_RETURN(const auto is_mounted, IfPresent(files.IsMountPoint(mount)));
     if (!is_mounted.value_or(false)) return mount.string();
@@ -104,7 +104,7 @@ Result<std::string> FindMissingMount(Files& files, const machine::InstalledEtcd&
 }
 
 Status MemberDataReader::ReadHead() {
-  WARDEN_ASSIGN_OR_RETURN(upkeep::LogHead head, upkeep::ReadLogHead(env_.files, etcd_));
+  WARDEN_ASSIGN_OR_RETURN(upkeep::WalHead head, upkeep::ReadWalHead(env_.files, etcd_));
   if (head.ids) {
     data_.history.cluster_id = head.ids->cluster_id;
     data_.member_id = head.ids->member_id;
@@ -144,7 +144,7 @@ Status MemberDataReader::Verify(const std::string& version) {
     return {};
   }
   // An intact WAL counts as a copy of the data, although etcd cannot start on it alone.
-  Result<datadir::LogState> log = datadir::ReadLog(env_.files, LogDirectoryOf(etcd_));
+  Result<datadir::LogState> log = datadir::ReadLog(env_.files, WalDirectoryOf(etcd_));
   if (log.status().code() == Code::kDataLoss || log.status().code() == Code::kNotFound) return {};
   WARDEN_RETURN_IF_ERROR(log.status());
   if (log->last_index() > data_.history.applied_index) SetLog(*std::move(log));
@@ -180,7 +180,7 @@ void MemberDataReader::ReadWorkingMember() {
   const auto database = Database::Open(env_.files, datadir::DatabaseIn(etcd_.data_dir));
   if (database.ok()) SetContents(database->keys().contents());
   data_.history.log.reset();
-  Result<datadir::LogState> log = datadir::ReadLog(env_.files, LogDirectoryOf(etcd_));
+  Result<datadir::LogState> log = datadir::ReadLog(env_.files, WalDirectoryOf(etcd_));
   if (log.ok()) SetLog(*std::move(log));
 }
 

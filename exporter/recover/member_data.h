@@ -11,7 +11,7 @@
 
 namespace warden::recover {
 
-using upkeep::LogDirectoryOf;
+using upkeep::WalDirectoryOf;
 
 // Returns a mount point from /etc/fstab or a systemd mount unit that should hold the data or the
 // WAL but is not mounted, or an empty string. An unmounted disk would otherwise look like lost

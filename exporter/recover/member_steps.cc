@@ -116,7 +116,7 @@ Status MemberSteps::Advance(const AgentRequest& request) const {
   WARDEN_ASSIGN_OR_RETURN(const auto lock, LockIf(can_write && !journal.ended_well(), *this));
   // A member that is not in the plan can still serve the old data.
   if (stage == Stage::kSwapping && !journal.is_swapped()) {
-    WARDEN_RETURN_IF_ERROR(restore::CheckAllIsDown(run, env));
+    WARDEN_RETURN_IF_ERROR(restore::CheckOldMembersAreDown(run, env));
   }
   return WithMember(*this, journal, [&](restore::MemberRun& member) {
     if (stage == Stage::kStarting) member.node.StartManager();

@@ -10,9 +10,9 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/offsite/destination.h"
-#include "exporter/recover/look.h"
+#include "exporter/recover/dry_run.h"
+#include "exporter/recover/inspection.h"
 #include "exporter/recover/manual_restore.h"
-#include "exporter/recover/rehearsal.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/restore/run/apart.h"
 #include "exporter/restore/run/succession.h"
@@ -121,7 +121,8 @@ Status RefreshMemberRevisions(AgentPool& agents, const Options& options, const E
   return AgentPool::ForAll(agents.Reached(), [&](std::size_t i) {
     LiveView& view = survey.members[i].view;
     if (std::ranges::none_of(view.members, &LiveMember::works)) return Status();
-    WARDEN_ASSIGN_OR_RETURN(const auto current, agents.AskFor<LiveView>(i, {.step = Step::kAsk}));
+    WARDEN_ASSIGN_OR_RETURN(const auto current,
+                            agents.AskFor<LiveView>(i, {.step = Step::kQueryCluster}));
     RaiseRevisions(current, view);
     return Status();
   });

@@ -78,7 +78,7 @@ void AddRecordedLoss(const ClusterSurvey& survey, const DecisionOptions& options
   };
   if (std::ranges::any_of(ListCopies(survey), is_restored)) return;
   const std::string loss = diagnosis::DescribeLoss(*survey.loss, true).found;
-  if (proposal.changes() || options.has_chosen() || !proposal.obstacles.empty()) {
+  if (proposal.changes() || options.has_chosen() || !proposal.blockers.empty()) {
     proposal.findings.emplace_back(loss);
     return;
   }
@@ -139,7 +139,7 @@ void AddFindings(const ClusterSurvey& survey, const Decision& decision, Proposal
     add("backups at " + state.Place() + ": revision " + std::to_string(state.revision()) +
         " is of a restore that was undone; its newest backup is " + state.backup_id);
   }
-  for (const UnusableStore& store : survey.empty_stores) {
+  for (const UnusableStore& store : survey.unusable_stores) {
     add_failure("backups at " + store.Place() + ": ",
                 store.failure.ok() ? Refusal("no backup") : store.failure);
   }
@@ -293,7 +293,7 @@ Json DataToJson(const MemberData& data) {
 
 }  // namespace
 
-void Proposal::Refuse(Status obstacle) {
+void Proposal::Refuse(Status blocker) {
   if (changes() && !action.empty())
     reasons.push_back("Once the problem below is fixed, the plan would be: " + action);
   strategy = StrategyName(Strategy::kNone);
@@ -301,10 +301,10 @@ void Proposal::Refuse(Status obstacle) {
   risks.clear();
   notes.clear();
   kept_revision.reset();
-  obstacles.insert(obstacles.begin(), std::move(obstacle));
+  blockers.insert(blockers.begin(), std::move(blocker));
 }
 
-Proposal ListFacts(const ClusterSurvey& survey, const Decision& decision) {
+Proposal MakeFactsOnlyProposal(const ClusterSurvey& survey, const Decision& decision) {
   Proposal proposal{.strategy = std::string(StrategyName(Strategy::kNone)), .action = kNoChange};
   std::vector<Row>& table = proposal.table;
   const std::vector<DataCopy> copies = ListCopies(survey);
@@ -323,7 +323,7 @@ Proposal ListFacts(const ClusterSurvey& survey, const Decision& decision) {
                      state.has_archive ? "archive" : "backup", cells[0], cells[1], cells[2], "", "",
                      ""});
   }
-  for (const UnusableStore& store : survey.empty_stores) {
+  for (const UnusableStore& store : survey.unusable_stores) {
     table.push_back({"backups", store.Place(), store.failure.ok() ? "none" : "unknown", "", "", "",
                      "", "", "", ""});
   }
@@ -342,15 +342,15 @@ void AddPlan(const restore::Plan& plan, Proposal& proposal) {
 
 Proposal Propose(const ClusterSurvey& survey, const Decision& decision,
                  const DecisionOptions& options, const std::optional<restore::Plan>& plan) {
-  Proposal proposal = ListFacts(survey, decision);
+  Proposal proposal = MakeFactsOnlyProposal(survey, decision);
   AddFindings(survey, decision, proposal);
   proposal.strategy = StrategyName(decision.strategy);
   proposal.reasons = decision.reasons;
-  proposal.obstacles = decision.obstacles;
+  proposal.blockers = decision.blockers;
   // No repair ends a restart loop, so the plan runs, but the command still fails.
   for (const MemberFacts& each : survey.members) {
     const Status& loop = each.view.restart_loop;
-    if (!loop.ok()) proposal.obstacles.push_back(loop.WithContext(each.Label()));
+    if (!loop.ok()) proposal.blockers.push_back(loop.WithContext(each.Label()));
   }
   if (proposal.changes()) proposal.action = DescribeAction(survey, decision, plan);
   if (plan) {
@@ -394,10 +394,10 @@ Proposal Propose(const ClusterSurvey& survey, const Decision& decision,
   }
   if (proposal.changes() && proposal.losses.empty()) proposal.losses = {"No writes will be lost."};
   const bool has_no_findings =
-      proposal.obstacles.empty() && proposal.findings.empty() && proposal.losses.empty();
+      proposal.blockers.empty() && proposal.findings.empty() && proposal.losses.empty();
   if (proposal.changes() || !has_no_findings) return proposal;
   // Only the backups show that all members have lost data.
-  proposal.action = survey.states.empty() && survey.empty_stores.empty()
+  proposal.action = survey.states.empty() && survey.unusable_stores.empty()
                         ? "Nothing is wrong with the members. Data loss was not checked, because "
                           "no backups are known; specify them with --config.file or --destination."
                         : "Nothing is wrong.";
@@ -430,8 +430,8 @@ std::vector<std::string> Describe(const Proposal& proposal, const CommandPrinter
 
 Json ToJson(const Proposal& proposal, const ClusterSurvey& survey, const Decision& decision,
             const CommandPrinter& printer) {
-  Json obstacles = Json::array();
-  for (const Status& each : proposal.obstacles) obstacles.push_back(each.Format(printer));
+  Json blockers = Json::array();
+  for (const Status& each : proposal.blockers) blockers.push_back(each.Format(printer));
   Json readiness = Json::array();
   for (const ReadinessLine& each : proposal.readiness) readiness.push_back(each.text);
   Json steps = Json::array();
@@ -462,7 +462,7 @@ Json ToJson(const Proposal& proposal, const ClusterSurvey& survey, const Decisio
           {"risks", FormatAll(proposal.risks, printer)},
           {"notes", FormatAll(proposal.notes, printer)},
           {"rehearsal", readiness},
-          {"obstacles", obstacles},
+          {"obstacles", blockers},
           {"next_steps", steps},
           {"directory", proposal.directory},
           {"commands", commands}};

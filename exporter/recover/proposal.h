@@ -33,7 +33,7 @@ struct Proposal {
   std::vector<Remedy> risks;
   std::vector<Remedy> notes;
   std::vector<ReadinessLine> readiness;  // one per member, in a dry run on a healthy cluster
-  std::vector<Status> obstacles;
+  std::vector<Status> blockers;
   std::string outcome = "The cluster is healthy.";
   std::vector<NextStep> next_steps;  // shown after a successful recovery
   // The revision that a rebuild or restore recovers. Unset if the members keep their data.
@@ -42,12 +42,12 @@ struct Proposal {
 
   bool changes() const { return strategy != StrategyName(Strategy::kNone); }
   // Turns the proposal into a refusal, keeping its findings and reasons.
-  void Refuse(Status obstacle);
+  void Refuse(Status blocker);
   void AddStep(Remedy text) { next_steps.push_back({std::move(text)}); }
 };
 
 // Returns a proposal that contains only the table and changes nothing.
-Proposal ListFacts(const ClusterSurvey& survey, const Decision& decision);
+Proposal MakeFactsOnlyProposal(const ClusterSurvey& survey, const Decision& decision);
 
 // Describes the decision and runs the guard (guard.h), which can turn it into a refusal. `plan` is
 // set for a rebuild or restore.

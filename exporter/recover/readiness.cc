@@ -9,7 +9,7 @@
 #include "exporter/base/writable.h"
 #include "exporter/datadir/data_directory.h"
 #include "exporter/datadir/target.h"
-#include "exporter/recover/look.h"
+#include "exporter/recover/inspection.h"
 
 namespace warden::recover {
 namespace {
@@ -32,7 +32,7 @@ Status CheckIsManaged(const machine::InstalledEtcd& etcd) {
 }
 
 std::vector<Status> FindStartBlockers(const machine::InstalledEtcd& etcd) {
-  const Files::Path log = LogDirectoryOf(etcd);
+  const Files::Path log = WalDirectoryOf(etcd);
   const Files::Path database = datadir::DatabaseIn(etcd.data_dir);
   for (const Files::Path& directory : {etcd.data_dir, log}) {
     if (const Status fault = CheckNotReadOnly(directory); !fault.ok()) return {fault};
@@ -43,7 +43,7 @@ std::vector<Status> FindStartBlockers(const machine::InstalledEtcd& etcd) {
     if (datadir::IsWalFile(entry.path().string())) written.push_back(entry.path());
   }
   for (const Files::Path& path : written) {
-    if (!etcd.owner || !IsClosedTo(path, etcd.owner->user)) continue;
+    if (!etcd.owner || !IsUnwritableBy(path, etcd.owner->user)) continue;
     const Files::Path& top = datadir::IsWithin(path, etcd.data_dir) ? etcd.data_dir : log;
     return {Refusal("etcd cannot write " + path.string(),
                     fmt::format("run `chown -R {}:{} {}` there", etcd.owner->user,

@@ -12,11 +12,11 @@
 #include "exporter/recover/backup_records.h"
 #include "exporter/recover/backup_setup.h"
 #include "exporter/recover/daemon_store.h"
+#include "exporter/recover/dry_run.h"
 #include "exporter/recover/handover.h"
 #include "exporter/recover/manual_restore.h"
-#include "exporter/recover/progress_of_restore.h"
-#include "exporter/recover/rehearsal.h"
 #include "exporter/recover/repair.h"
+#include "exporter/recover/restore_progress.h"
 #include "exporter/recover/stages.h"
 #include "exporter/recover/survey.h"
 #include "exporter/restore/run/apart.h"
@@ -249,7 +249,7 @@ Status Recovery::CheckReadiness() {
 }
 
 Status Recovery::ProposeNewRecovery() {
-  WARDEN_RETURN_IF_ERROR(control_plane_.obstacle());
+  WARDEN_RETURN_IF_ERROR(control_plane_.blocker());
   const Status planned = planner_.Run();
   // An interrupted check on a host must not be reported as a failed one.
   if (env_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
@@ -268,7 +268,7 @@ Status Recovery::ProposeNewRecovery() {
     return ProposeManualRestore(agents_->survey(), decision_, *plan_, options_, env_, proposal_,
                                 control_plane_.ListVersions());
   }
-  const bool is_healthy = !proposal_.changes() && proposal_.obstacles.empty();
+  const bool is_healthy = !proposal_.changes() && proposal_.blockers.empty();
   return is_healthy && options_.is_preview ? CheckReadiness() : Status();
 }
 
@@ -292,10 +292,10 @@ void Recovery::ProposeRecovery() {
   const bool is_open = (journal_.is_unfinished() && !is_stuck && !is_abandoned) ||
                        (journal_.stage == Stage::kDone && is_journal_behind_);
   const bool continues = is_open && !HasLostRestoredData(agents_->survey(), journal_);
-  proposal_ = ListFacts(agents_->survey(), decision_);
+  proposal_ = MakeFactsOnlyProposal(agents_->survey(), decision_);
   const Status proposed = continues ? ProposeContinuation() : ProposeNewRecovery();
   control_plane_.Describe(proposed.ok() ? decision_.to_restore : Indexes(), proposal_);
-  if (is_stuck && (proposal_.changes() || !proposal_.obstacles.empty())) {
+  if (is_stuck && (proposal_.changes() || !proposal_.blockers.empty())) {
     proposal_.findings.emplace_back(
         "The undo of restore " + last_id +
         " cannot be finished, because old data is missing. Data that it "
@@ -316,7 +316,7 @@ void Recovery::ProposeRecovery() {
 }
 
 void Recovery::ProposeUndo() {
-  proposal_ = ListFacts(agents_->survey(), decision_);
+  proposal_ = MakeFactsOnlyProposal(agents_->survey(), decision_);
   const bool is_undone = journal_.stage == Stage::kUndone && !is_journal_behind_;
   if (journal_.stage == Stage::kPrepared || is_undone) {
     return proposal_.Refuse(
@@ -370,9 +370,9 @@ void Recovery::ProposeUndo() {
   AddWorkloadNotes();
 }
 
-Status Recovery::Remaining() const {
-  if (proposal_.obstacles.empty()) return {};
-  return proposal_.obstacles.front().WithCode(Code::kFailedPrecondition);
+Status Recovery::CheckNoBlockers() const {
+  if (proposal_.blockers.empty()) return {};
+  return proposal_.blockers.front().WithCode(Code::kFailedPrecondition);
 }
 
 // The cluster may have changed while the operator was reading the plan.
@@ -462,7 +462,7 @@ Status Recovery::Undo() {
 }
 
 Status Recovery::Execute() {
-  if (!proposal_.changes()) return Remaining();
+  if (!proposal_.changes()) return CheckNoBlockers();
   if (proposal_.strategy == kUndoStrategy) return Undo();
   if (plan_) BackupRecords(*agents_, options_, env_).PinSource(*plan_);
   if (proposal_.strategy == kHandoverStrategy) {
@@ -483,7 +483,7 @@ Status Recovery::Execute() {
   }
   WARDEN_RETURN_IF_ERROR(TakeBackup(*agents_, working, options_, env_.progress.printer())
                              .WithContext("the cluster is healthy, but the new backup failed"));
-  WARDEN_RETURN_IF_ERROR(Remaining());
+  WARDEN_RETURN_IF_ERROR(CheckNoBlockers());
   return CheckNoProblemRemains(*agents_, working, env_);
 }
 

@@ -12,10 +12,10 @@
 #include <string>
 #include <vector>
 
+#include "exporter/recover/direct_store.h"
 #include "exporter/recover/lost_control_plane.h"
 #include "exporter/recover/planning.h"
 #include "exporter/recover/proposal.h"
-#include "exporter/recover/stored.h"
 #include "exporter/upkeep/replace_member.h"
 
 namespace warden::recover {
@@ -41,7 +41,7 @@ class Recovery {
   // Carries out the proposal. Even after a successful repair, it fails if blockers remain.
   Status Execute();
   // Returns the first blocker as kFailedPrecondition, or OK if there is none.
-  Status Remaining() const;
+  Status CheckNoBlockers() const;
   std::vector<std::string> Transcript() const { return agents_->Transcript(); }
 
  private:

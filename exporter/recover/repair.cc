@@ -17,7 +17,7 @@ constexpr Seconds kFinalCheckTimeout{30};
 Remedy AdviseOnFailedStart(const MemberFacts& member, machine::EndCause cause) {
   if (NeedsOperator(cause)) return AdviseOnEnd(cause, member.Label());
   using machine::EndCause;
-  constexpr std::array kRepairable = {EndCause::kSetBack, EndCause::kDatabaseBehind,
+  constexpr std::array kRepairable = {EndCause::kRolledBack, EndCause::kDatabaseBehind,
                                       EndCause::kSnapshotMissing, EndCause::kWalCorrupt,
                                       EndCause::kDatabaseCorrupt};
   if (std::ranges::count(kRepairable, cause) == 0) return "fix the error in its log and start etcd";
@@ -101,7 +101,8 @@ Status AwaitMember(AgentPool& agents, std::size_t index, SteadyTime end, const E
   SteadyTime next_notice = env.clock.Steady() + WaitNotice::kDelay;
   std::string printed;
   while (!env.stop.stop_requested()) {
-    WARDEN_ASSIGN_OR_RETURN(const auto view, agents.AskFor<LiveView>(index, {.step = Step::kAsk}));
+    WARDEN_ASSIGN_OR_RETURN(const auto view,
+                            agents.AskFor<LiveView>(index, {.step = Step::kQueryCluster}));
     const LiveMember* live = FindInOwnView(view, member);
     if (live != nullptr && live->works) return {};
     const bool is_late = env.clock.Steady() >= end;
@@ -161,7 +162,7 @@ Result<std::size_t> ExecuteRepair(AgentPool& agents, const Decision& decision,
   // If there is a blocker, a member that is running but not working is not expected to recover.
   for (const std::size_t i : decision.With({Condition::kWorking, Condition::kNotWorking})) {
     const bool should_work =
-        decision.obstacles.empty() || decision.members[i].condition == Condition::kWorking;
+        decision.blockers.empty() || decision.members[i].condition == Condition::kWorking;
     if (agents.member(i).host_facts && should_work) others.push_back(i);
   }
   if (!others.empty()) WARDEN_RETURN_IF_ERROR(AwaitMembers(agents, others, limit, env));
@@ -176,7 +177,7 @@ Status CheckNoProblemRemains(AgentPool& agents, std::size_t member, const Env& e
   WARDEN_RETURN_IF_ERROR(AwaitMember(agents, member, env.clock.Steady() + kFinalCheckTimeout, env));
   std::vector<LiveView> views(agents.survey().members.size());
   WARDEN_RETURN_IF_ERROR(AgentPool::ForAll(agents.Reached(), [&](std::size_t i) {
-    WARDEN_ASSIGN_OR_RETURN(views[i], agents.AskFor<LiveView>(i, {.step = Step::kAsk}));
+    WARDEN_ASSIGN_OR_RETURN(views[i], agents.AskFor<LiveView>(i, {.step = Step::kQueryCluster}));
     return Status();
   }));
   if (env.stop.stop_requested()) return {Code::kCancelled, "interrupted"};

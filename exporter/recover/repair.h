@@ -1,8 +1,8 @@
 // Executes the kStart and kReplace strategies, and the steps that follow any recovery.
 #pragma once
 
+#include "exporter/recover/agent_pool.h"
 #include "exporter/recover/decide.h"
-#include "exporter/recover/fleet.h"
 
 namespace warden::recover {
 

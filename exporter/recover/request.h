@@ -20,7 +20,7 @@ namespace warden::recover {
 enum class Step : std::uint8_t {
   kIdentify,          // finds the member's etcd, and returns its EtcdIdentity
   kOpen,              // takes the recovery lock, and returns HostFacts
-  kAsk,               // returns a LiveView
+  kQueryCluster,      // returns a LiveView
   kSample,            // returns the HistorySummary of the data, with more samples
   kCompare,           // returns a HashComparison of the running members
   kCompareStopped,    // returns a HashComparison of the stopped database

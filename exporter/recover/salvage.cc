@@ -24,7 +24,7 @@ constexpr int kSalvageTries = 4;
 Status CheckRoomToSalvage(Files& files, const machine::InstalledEtcd& etcd, const Path& scratch) {
   WARDEN_ASSIGN_OR_RETURN(const auto database, files.Stat(datadir::DatabaseIn(etcd.data_dir)));
   std::uint64_t needed = drill::EtcdDiskBytes(database.size_bytes);
-  WARDEN_ASSIGN_OR_RETURN(const auto entries, files.List(LogDirectoryOf(etcd)));
+  WARDEN_ASSIGN_OR_RETURN(const auto entries, files.List(WalDirectoryOf(etcd)));
   for (const DirectoryEntry& entry : entries) needed += entry.size_bytes;
   return machine::CheckRoom(files, scratch, needed).status();
 }
@@ -56,7 +56,7 @@ class MountedImage {
 // Most distributions' settings do not show the etcd version, so it is read from the database.
 Result<std::string> FindVersionForLog(const machine::InstalledEtcd& etcd, const Env& env) {
   if (etcd.distribution.empty() || !etcd.program.empty()) {
-    return machine::FindProgramVersion(etcd, env);
+    return machine::FindBinaryVersion(etcd, env);
   }
   WARDEN_ASSIGN_OR_RETURN(const Database database,
                           Database::Open(env.files, datadir::DatabaseIn(etcd.data_dir)));
@@ -117,7 +117,7 @@ Result<salvage::Report> SalvageCopy(const Path& data_dir, const Path& snapshot,
   };
   const salvage::Request request{.data_dir = data_dir,
                                  .accepts_short_wal = true,  // the plan lists the risk
-                                 .etcd_programs = list_binaries,
+                                 .etcd_binaries = list_binaries,
                                  .scratch = scratch,
                                  .timeout = timeout};
   Result<salvage::Report> report = salvage::Salvage(request, snapshot, env);
@@ -163,7 +163,7 @@ SalvageResult SalvageSteps::Replay(bool is_intact, bool has_base) const {
                            .wal_dir = etcd.wal_dir,
                            .trusts_database = is_intact,
                            .accepts_short_wal = true,  // the plan lists the risk
-                           .etcd_programs = [&] { return ListOwnBinaries(etcd, scratch, env); },
+                           .etcd_binaries = [&] { return ListOwnBinaries(etcd, scratch, env); },
                            .scratch = scratch,
                            .timeout = timeout};
   if (has_base) request.snapshots = {base()};

@@ -121,7 +121,7 @@ void AddSalvageNotes(const ClusterSurvey& survey, const Decision& decision,
   }
 }
 
-Findings RemarkOnSalvagedCopy(const Files::Path& data_dir, const salvage::Report& report) {
+Findings DescribeSalvagedCopy(const Files::Path& data_dir, const salvage::Report& report) {
   std::vector<std::string> risks = ListRisksOfBase(report);
   if (!report.not_replayed.ok()) risks.push_back(report.not_replayed.message());
   if (const std::int64_t left_out = CountUnsalvaged(report); left_out > 0)

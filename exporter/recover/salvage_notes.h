@@ -10,7 +10,7 @@ void AddSalvageNotes(const ClusterSurvey& survey, const Decision& decision,
                      const DecisionOptions& options, Proposal& proposal);
 
 // What a snapshot that was made from a copy of a data directory contains, and what it may lack.
-Findings RemarkOnSalvagedCopy(const Files::Path& data_dir, const salvage::Report& report);
+Findings DescribeSalvagedCopy(const Files::Path& data_dir, const salvage::Report& report);
 
 // Whether the files that a rebuild or restore sets aside may hold data that the cluster lacks.
 bool LeavesDataBehind(const ClusterSurvey& survey, const Decision& decision);

@@ -44,7 +44,7 @@ Result<Findings> Salvager::ConvertDirectory(std::string& source) {
       const salvage::Report report,
       SalvageCopy(*data_dir, snapshot, options_.timeout, env_).WithContext("--from"));
   source = snapshot.string();
-  return RemarkOnSalvagedCopy(*data_dir, report);
+  return DescribeSalvagedCopy(*data_dir, report);
 }
 
 Status Salvager::SendBase(std::size_t index, const Files::Path& path) {

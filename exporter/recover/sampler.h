@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "exporter/recover/agent_pool.h"
 #include "exporter/recover/backup_store.h"
 #include "exporter/recover/database.h"
-#include "exporter/recover/fleet.h"
 
 namespace warden::recover {
 

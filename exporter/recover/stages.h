@@ -7,8 +7,8 @@
 
 #include <string>
 
+#include "exporter/recover/agent_pool.h"
 #include "exporter/recover/decide.h"
-#include "exporter/recover/fleet.h"
 
 namespace warden::recover {
 

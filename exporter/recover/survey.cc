@@ -9,10 +9,10 @@
 #include "exporter/base/text.h"
 #include "exporter/machine/peer_checks.h"
 #include "exporter/recover/database.h"
+#include "exporter/recover/direct_store.h"
 #include "exporter/recover/host_comparison.h"
-#include "exporter/recover/look.h"
-#include "exporter/recover/progress_of_restore.h"
-#include "exporter/recover/stored.h"
+#include "exporter/recover/inspection.h"
+#include "exporter/recover/restore_progress.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/snapshot_file.h"
 #include "exporter/restore/run/apart.h"
@@ -480,7 +480,7 @@ Status SurveyCluster(AgentPool& agents, const Options& options, const Env& env,
 }
 
 Status RefreshLiveView(AgentPool& agents, std::size_t index) {
-  AgentRequest request{.step = Step::kAsk};
+  AgentRequest request{.step = Step::kQueryCluster};
   for (const MemberFacts& each : agents.survey().members) request.members.push_back(each.member);
   WARDEN_ASSIGN_OR_RETURN(agents.survey().members[index].view,
                           agents.AskFor<LiveView>(index, std::move(request)));

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "exporter/recover/fleet.h"
+#include "exporter/recover/agent_pool.h"
 
 namespace warden::recover {
 

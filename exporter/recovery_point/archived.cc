@@ -49,8 +49,8 @@ Result<std::unique_ptr<ArchivedStates>> ArchivedStates::OpenOnly(
                                              .destination = destination,
                                              .fetch = fetch,
                                              .scratch = scratch->path(),
-                                             .reads_catalogue = false,
-                                             .answer_time = kReportAnswerTime,
+                                             .reads_backup_dir = false,
+                                             .response_timeout = kReportAnswerTime,
                                              .uses_upload_records = true},
                                             env));
   states->scratch_ = std::move(scratch);
@@ -76,19 +76,19 @@ Result<std::unique_ptr<ArchivedStates>> ArchivedStates::Open(ArchiveAccess acces
   return states;
 }
 
-Status LookInTime(offsite::Destination& destination, Seconds answer_time, const Env& env) {
+Status LookInTime(offsite::Destination& destination, Seconds response_timeout, const Env& env) {
   constexpr Seconds kWaitNoticeDelay{3};
   const WaitNotice notice(env.progress, "the destination " + destination.config().name,
                           kWaitNoticeDelay);
-  Status probed = destination.Look(env.After(answer_time));
+  Status probed = destination.Look(env.After(response_timeout));
   if (probed.code() != Code::kDeadlineExceeded) return probed;
-  return {probed.code(),
-          destination.config().remote + " did not respond within " + FormatDuration(answer_time)};
+  return {probed.code(), destination.config().remote + " did not respond within " +
+                             FormatDuration(response_timeout)};
 }
 
 Status ArchivedStates::ProbeDestination() {
   offsite::Destination remote(offsite::CopySourceOf(access_.cluster), *destination_, env_.files);
-  WARDEN_RETURN_IF_ERROR(LookInTime(remote, access_.answer_time, env_));
+  WARDEN_RETURN_IF_ERROR(LookInTime(remote, access_.response_timeout, env_));
   records_ = remote.records();
   WARDEN_ASSIGN_OR_RETURN(foreign_clusters_, remote.FindStrangers());
   // The newest manifests can all be those of another cluster.
@@ -109,8 +109,8 @@ Status ArchivedStates::OpenRemote() {
         .scratch = access_.scratch.empty() ? store_.spool() : access_.scratch,
         .deadline = env_.After(kFetchTime),
         .lists_on_demand = access_.search.has_value(),
-        .strangers = foreign_clusters_};
-    if (access_.reads_catalogue || access_.uses_upload_records) {
+        .foreign_clusters = foreign_clusters_};
+    if (access_.reads_backup_dir || access_.uses_upload_records) {
       auto records = archive::UploadDigests::Read(env_.files, backup_dir_, destination_->name);
       // A failed local disk must not prevent a restore from the destination.
       if (records.ok()) {
@@ -135,7 +135,7 @@ Status ArchivedStates::OpenRemote() {
 Status ArchivedStates::OpenReader() {
   for (bool has_listed = true; has_listed;) {
     WARDEN_ASSIGN_OR_RETURN(
-        reader_, archive::ArchiveReader::Open(access_.reads_catalogue ? &store_ : nullptr,
+        reader_, archive::ArchiveReader::Open(access_.reads_backup_dir ? &store_ : nullptr,
                                               remote_.get(), keys_));
     if (remote_ == nullptr) break;
     WARDEN_ASSIGN_OR_RETURN(has_listed, remote_->ListWanted());
@@ -194,7 +194,7 @@ Status ArchivedStates::AddCopies(std::vector<backup::Manifest>& all) {
 Result<const std::vector<backup::Manifest>*> ArchivedStates::Backups() {
   if (backups_) return &*backups_;
   std::vector<backup::Manifest> all;
-  if (access_.reads_catalogue) {
+  if (access_.reads_backup_dir) {
     WARDEN_ASSIGN_OR_RETURN(const auto local, IfPresent(summary_->Read(backup::Freshness::kNames)));
     if (local) all = (*local)->Expand(CountsAsLocal);
   }
@@ -238,8 +238,9 @@ Result<archive::Base> ArchivedStates::FetchBase(const backup::Manifest& backup) 
   }
   if (fetched.status().code() == Code::kNotFound) return fetched.error().WithCode(Code::kDataLoss);
   WARDEN_RETURN_IF_ERROR(fetched.status());
-  if (!access_.scratch.empty() && access_.reads_catalogue) {
-    WARDEN_RETURN_IF_ERROR(CompareWithCatalogue(files, backup_dir_, destination_->name, *fetched));
+  if (!access_.scratch.empty() && access_.reads_backup_dir) {
+    WARDEN_RETURN_IF_ERROR(
+        CompareWithLocalRecords(files, backup_dir_, destination_->name, *fetched));
   }
   env_.progress.Note("fetched backup " + backup.id + " from " + destination_->name);
   WARDEN_ASSIGN_OR_RETURN(archive::Base base,
@@ -321,12 +322,12 @@ Result<ScratchFile> ArchivedStates::WriteScratch(const archive::FoundMoment& fou
   return file;
 }
 
-Findings ArchivedStates::RemarkOnOthers(std::uint64_t cluster_id) const {
+Findings ArchivedStates::ListHistoryRisks(std::uint64_t cluster_id) const {
   if (destination_ == nullptr || !backups_) return {};
   Findings risks =
-      RemarkOnOtherClusters(cluster_id, records_, *backups_, reader_->listing().chains);
+      ListOtherClusterRisks(cluster_id, records_, *backups_, reader_->listing().chains);
   for (const archive::CloneBranch& branch : reader_->branches())
-    risks.push_back(RemarkOnBranch(branch, branch_copies_));
+    risks.push_back(MakeCloneRisk(branch, branch_copies_));
   return risks;
 }
 

@@ -31,10 +31,10 @@ struct ArchiveAccess {
   offsite::FetchOptions fetch = {};
   // Where fetched copies are stored. If empty, they go into the backup directory.
   Files::Path scratch = {};
-  bool reads_catalogue = true;  // if false, only the destination is read, as on a new host
+  bool reads_backup_dir = true;  // if false, only the destination is read, as on a new host
   // If set, only this state is needed, so less is read from the destination.
   std::optional<offsite::CopySearch> search = {};
-  Seconds answer_time{120};          // for the destination's first response
+  Seconds response_timeout{120};     // for the destination's first response
   bool uses_upload_records = false;  // use them to detect damage even without reads_backup_dir
   std::shared_ptr<const archive::Base> known_base = {};  // see Request::known_base
 };
@@ -42,7 +42,7 @@ struct ArchiveAccess {
 // How long a command that only reports waits for a destination's first response.
 inline constexpr Seconds kReportAnswerTime{20};
 // Calls Destination::Look with a timeout, and tells the user if it takes more than a few seconds.
-Status LookInTime(offsite::Destination& destination, Seconds answer_time, const Env& env);
+Status LookInTime(offsite::Destination& destination, Seconds response_timeout, const Env& env);
 
 // Not thread-safe. The cluster and the environment must outlive it.
 class ArchivedStates {
@@ -83,7 +83,7 @@ class ArchivedStates {
   Result<ScratchFile> WriteScratch(const archive::FoundMoment& found, bool only_changes) const;
 
   // Returns warnings about other clusters and clones that have written to the destination.
-  Findings RemarkOnOthers(std::uint64_t cluster_id) const;
+  Findings ListHistoryRisks(std::uint64_t cluster_id) const;
   // As ListSuccessors. Call Backups first.
   std::vector<std::uint64_t> SuccessorsOf(std::uint64_t cluster_id, WallTime end) const;
   // The newest revision of each chain.

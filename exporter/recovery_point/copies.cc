@@ -76,7 +76,7 @@ Result<backup::Manifest> FetchFrom(const config::DestinationConfig& destination,
   for (const std::string& reason : refused) env.progress.Note("not restored: " + reason);
   if (!is_kept) {
     WARDEN_RETURN_IF_ERROR(
-        CompareWithCatalogue(env.files, source.directory, destination.name, copy.manifest));
+        CompareWithLocalRecords(env.files, source.directory, destination.name, copy.manifest));
     WARDEN_RETURN_IF_ERROR(CopyOffloadedEntry(env.files, source.directory, request.scratch, id));
     source.directory = request.scratch;
   }

@@ -61,7 +61,7 @@ Status UseReplayed(const Request& request, const ArchivedStates& states,
       states.Publish(moment, request.quota_bytes, preview ? &*preview : nullptr);
   if (published.ok()) {
     found.manifest = *published;
-    found.path = found.catalogue / published->file;
+    found.path = found.backup_dir / published->file;
     if (preview) UseScratch(*std::move(preview), moment, found);
     return {};
   }
@@ -85,7 +85,7 @@ enum class AtHole { kAccept, kRefuse };
 
 Result<bool> LocateAt(const Request& request, const std::string& destination, AtHole at_hole,
                       const Env& env, Location& found) {
-  if (!destination.empty() && !request.writes_catalogue() && found.scratch == nullptr) {
+  if (!destination.empty() && !request.writes_backup_dir() && found.scratch == nullptr) {
     WARDEN_ASSIGN_OR_RETURN(found.scratch,
                             TemporaryDirectory::Create(env.files, ScratchDirectory()));
   }
@@ -100,7 +100,7 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
                        .known_base = request.known_base};
   // Use a short timeout, because the newest local state is available as a fallback.
   if (request.destination.empty() && !request.target.given()) {
-    access.answer_time = kReportAnswerTime;
+    access.response_timeout = kReportAnswerTime;
   }
   auto opened = ArchivedStates::Open(std::move(access), env);
   const bool is_configured = request.cluster->backup->archive.has_value();
@@ -141,7 +141,7 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
                                        " are missing or damaged");
   }
   found.remarks = moment->remarks;
-  Append(found.remarks, states.RemarkOnOthers(moment->base.manifest.cluster_id));
+  Append(found.remarks, states.ListHistoryRisks(moment->base.manifest.cluster_id));
   found.is_latest = !request.target.given();
   found.target = RecoveryTarget();
   const bool uses_base = request.reads_base && moment->revision >= moment->position.revision;
@@ -242,7 +242,7 @@ Status RelateToArchive(const Request& request, const Env& env, Location& found) 
 Result<backup::Manifest> Assemble(Request request, const Env& env) {
   request.is_for_restore = true;
   request.source = kLatest;
-  Location found{.path = {}, .catalogue = request.cluster->backup->directory, .is_latest = true};
+  Location found{.path = {}, .backup_dir = request.cluster->backup->directory, .is_latest = true};
   const Locator locate = [](const Request& wanted, const Env& with, Location& into) {
     if (wanted.source != kLatest) {
       return Status(Code::kNotFound, "the destination's archive may end with another history");

@@ -197,8 +197,8 @@ Result<const config::DestinationConfig*> ChooseDestination(const config::Cluster
           "; the destinations are " + Join(names, ", "));
 }
 
-Status CompareWithCatalogue(Files& files, const Files::Path& directory,
-                            const std::string& destination, const backup::Manifest& copy) {
+Status CompareWithLocalRecords(Files& files, const Files::Path& directory,
+                               const std::string& destination, const backup::Manifest& copy) {
   const offsite::DestinationStore records(files, directory, destination);
   for (const Files::Path& each : {directory, records.directory()}) {
     const auto known = backup::ReadManifest(files, each, copy.id)

@@ -61,8 +61,8 @@ Result<const config::DestinationConfig*> ChooseDestination(const config::Cluster
 
 // Checks a copy that is not fetched into the backup directory against the local records. kDataLoss:
 // they have another snapshot with this ID. kFailedPrecondition: the backup is quarantined.
-Status CompareWithCatalogue(Files& files, const Files::Path& directory,
-                            const std::string& destination, const backup::Manifest& copy);
+Status CompareWithLocalRecords(Files& files, const Files::Path& directory,
+                               const std::string& destination, const backup::Manifest& copy);
 // Returns the ID of the copy that "latest" means, according to this host's records.
 Result<std::string> FindLatestCopy(Files& files, const Files::Path& directory,
                                    const std::string& destination, WallTime now);

@@ -39,7 +39,7 @@ mvcc::Lifetime LifetimeOf(std::uint64_t id, const std::vector<backup::Manifest>&
 
 }  // namespace
 
-Findings RemarkOnOtherClusters(std::uint64_t chosen, const offsite::DestinationRecords& records,
+Findings ListOtherClusterRisks(std::uint64_t chosen, const offsite::DestinationRecords& records,
                                const std::vector<backup::Manifest>& copies,
                                const std::vector<archive::Chain>& chains) {
   offsite::ClusterIds relatives = {chosen};
@@ -93,7 +93,7 @@ bool MayBeOfBranch(const archive::ArchiveReader& archive, const backup::Brief& c
          std::ranges::count(archive.listing().chains, copy.id, &archive::Chain::proven_by) == 0;
 }
 
-Finding RemarkOnBranch(const archive::CloneBranch& branch, const std::vector<std::string>& copies) {
+Finding MakeCloneRisk(const archive::CloneBranch& branch, const std::vector<std::string>& copies) {
   return {
       .severity = Severity::kWarning,
       .subject = "history",
@@ -106,8 +106,8 @@ Finding RemarkOnBranch(const archive::CloneBranch& branch, const std::vector<std
                                      ToSingleLine(Join(copies, ", "), 200))};
 }
 
-Findings RemarkOnArchiveBeside(Files& files, const Files::Path& file,
-                               const backup::Manifest& copy) {
+Findings ListAdjacentArchiveRisks(Files& files, const Files::Path& file,
+                                  const backup::Manifest& copy) {
   const auto entries = files.ListNames(file.parent_path() / backup::kArchiveName);
   if (entries.status().code() == Code::kNotFound || !copy.revision) return {};
   if (!entries.ok()) {

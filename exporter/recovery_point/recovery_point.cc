@@ -52,7 +52,7 @@ Result<CopyRequest> PrepareFetch(const Request& request, const std::string& name
                                  Location& found) {
   CopyRequest copy{.cluster = *request.cluster, .name = name, .fetch = request.fetch};
   copy.fetch.verified = found.verified;
-  if (request.writes_catalogue()) return copy;
+  if (request.writes_backup_dir()) return copy;
   WARDEN_ASSIGN_OR_RETURN(found.scratch, TemporaryDirectory::Create(env.files, ScratchDirectory()));
   copy.scratch = found.scratch->path();
   return copy;
@@ -72,8 +72,8 @@ Result<backup::Manifest> FetchCopy(const Request& request, const Env& env, Locat
 // Returns the backup's manifest, after fetching the backup if the request specifies a destination.
 Result<backup::Manifest> ProvideBackup(const Request& request, const Env& env, Location& found) {
   if (!request.destination.empty()) return FetchCopy(request, env, found);
-  if (!request.is_for_restore) return FindBackupAndWarn(found.catalogue, request.source, env);
-  auto manifest = FindBackup(env.files, found.catalogue, request.source, env.clock.Now());
+  if (!request.is_for_restore) return FindBackupAndWarn(found.backup_dir, request.source, env);
+  auto manifest = FindBackup(env.files, found.backup_dir, request.source, env.clock.Now());
   if (manifest.status().code() != Code::kDataLoss) return manifest;
   found.name = request.source;
   return found.WithRemedy(manifest.error());
@@ -89,7 +89,7 @@ Result<bool> LocateArchivedWithRetries(const Request& request, const Env& env, L
     if (is_archived.ok() || !wanted.ok() || !wanted->time || tries == kSecondsMax)
       return is_archived;
     const Nanoseconds age = env.clock.Now() - *wanted->time;
-    const Result<bool> has_daemon = env.files.IsLocked(found.catalogue / backup::kLockName);
+    const Result<bool> has_daemon = env.files.IsLocked(found.backup_dir / backup::kLockName);
     const bool is_recent = age >= Seconds(0) && age < Seconds(kSecondsMax);
     if (!is_recent || !has_daemon.ok() || !*has_daemon || env.stop.stop_requested())
       return is_archived;
@@ -109,7 +109,7 @@ Status LocateState(const Request& request, const Env& env, Location& found) {
     found.scratch.reset();
   }
   WARDEN_ASSIGN_OR_RETURN(found.manifest, ProvideBackup(request, env, found));
-  const Files::Path directory = found.scratch ? found.scratch->path() : found.catalogue;
+  const Files::Path directory = found.scratch ? found.scratch->path() : found.backup_dir;
   found.path = snapshot::FindStoredFile(env.files, directory / found.manifest->file);
   WARDEN_RETURN_IF_ERROR(CheckQuarantine(request, found));
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(found.manifest_key_file));
@@ -135,7 +135,7 @@ Status LocateBackup(const Request& request, const Env& env, Location& found) {
   }
   found.is_backup = true;
   found.is_latest = request.source == kLatest;
-  WARDEN_ASSIGN_OR_RETURN(ActAsOwner acting, EnterCatalogue(env.files, found.catalogue));
+  WARDEN_ASSIGN_OR_RETURN(ActAsOwner acting, EnterCatalogue(env.files, found.backup_dir));
   found.acting = std::make_shared<ActAsOwner>(std::move(acting));
   found.has_destinations = !request.cluster->backup->destinations.empty();
   if (std::ranges::any_of(request.cluster->backup->destinations,
@@ -145,7 +145,7 @@ Status LocateBackup(const Request& request, const Env& env, Location& found) {
   }
   WARDEN_RETURN_IF_ERROR(SearchCatalog(request, LocateState, env, found));
   if (found.name.empty()) found.name = found.manifest->id;
-  found.lineage = backup::Lineage::Load(env.files, found.catalogue)
+  found.lineage = backup::Lineage::Load(env.files, found.backup_dir)
                       .IgnoreError("a restored cluster then counts as foreign")
                       .value_or(backup::Lineage());
   return {};
@@ -171,9 +171,9 @@ Status LocateFile(const Request& request, const Env& env, Location& found) {
   }
   // A directory of copies has manifests, but is not a backup directory.
   const bool is_in_catalogue = found.manifest && !found.manifest->stored;
-  if (found.catalogue.empty() && is_in_catalogue) found.catalogue = found.path.parent_path();
+  if (found.backup_dir.empty() && is_in_catalogue) found.backup_dir = found.path.parent_path();
   if (found.manifest && !is_in_catalogue && request.is_for_restore)
-    found.remarks = RemarkOnArchiveBeside(env.files, found.path, *found.manifest);
+    found.remarks = ListAdjacentArchiveRisks(env.files, found.path, *found.manifest);
   if (!is_in_catalogue || !request.is_for_restore) return {};
   // The archive is next to the file, so no configuration is needed.
   config::ClusterConfig beside;
@@ -207,7 +207,7 @@ Result<Location> Locate(Request request, const Env& env) {
   if (request.is_plain_file || !NamesBackup(request.source)) found.name = request.source;
   if (request.is_plain_file) return found;
   if (request.cluster != nullptr && request.cluster->backup) {
-    found.catalogue = request.cluster->backup->directory;
+    found.backup_dir = request.cluster->backup->directory;
     found.manifest_key_file = request.cluster->backup->manifest_key_file;
   }
   WARDEN_RETURN_IF_ERROR(NamesBackup(request.source) ? LocateBackup(request, env, found)
@@ -268,12 +268,12 @@ Status Location::WithRemedy(const Status& fault) const {
 }
 
 Result<backup::Timeline> Location::LoadTimeline(std::uint64_t cluster_id, const Env& env) const {
-  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner owner, ActAsOwner::Of(catalogue));
-  WARDEN_ASSIGN_OR_RETURN(auto local, IfPresent(backup::ListAbridged(env.files, catalogue)));
+  WARDEN_ASSIGN_OR_RETURN(const ActAsOwner owner, ActAsOwner::Of(backup_dir));
+  WARDEN_ASSIGN_OR_RETURN(auto local, IfPresent(backup::ListAbridged(env.files, backup_dir)));
   backup::Listing listing = std::move(local).value_or(backup::Listing());
   std::ranges::copy(copies, std::back_inserter(listing.backups));
   std::ranges::stable_sort(listing.backups, std::greater(), &backup::Manifest::created);
-  const auto marks = backup::LoadRevisionMarks(env.files, catalogue)
+  const auto marks = backup::LoadRevisionMarks(env.files, backup_dir)
                          .IgnoreError("later times stay unknown")
                          .value_or(std::vector<backup::RevisionMark>());
   return backup::TimelineOf(listing, marks, cluster_id, env.clock.Now());

@@ -57,14 +57,14 @@ struct Request {
   // The quota of the restored cluster; nullopt: as the cluster had it.
   std::optional<std::uint64_t> quota_bytes = {};
 
-  bool writes_catalogue() const { return is_for_restore && !is_preview; }
+  bool writes_backup_dir() const { return is_for_restore && !is_preview; }
 };
 
 // Where the snapshot of a request is, and what is known about it before it is read.
 struct Location {
   Files::Path path;
   std::optional<backup::Manifest> manifest = {};
-  Files::Path catalogue = {};  // empty if unknown
+  Files::Path backup_dir = {};  // empty if unknown
   Files::Path manifest_key_file = {};
   backup::Lineage lineage = {};  // of `backup_dir`; empty for a file, or if unreadable
   // While this is set, root has only the privileges of the backup directory's owner. It is null

@@ -91,11 +91,11 @@ std::string FindDamageInAnyForm(const config::BackupConfig& config,
 
 }  // namespace
 
-Result<CatalogueReport> VerifyBackups(const config::BackupConfig& config,
-                                      const std::vector<std::string>& names, const Env& env) {
+Result<BackupVerifyReport> VerifyBackups(const config::BackupConfig& config,
+                                         const std::vector<std::string>& names, const Env& env) {
   const Files::Path& directory = config.directory;
   WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing, backup::ListBackups(env.files, directory));
-  CatalogueReport report;
+  BackupVerifyReport report;
   std::vector<backup::Manifest> chosen;
   for (const std::string& name : names) {
     // "latest" is the check of the local backups, so a copy must not hide their absence.

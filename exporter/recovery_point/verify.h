@@ -23,7 +23,7 @@ struct VerifiedBackup {
   std::string finding;  // empty: the backup is good
 };
 
-struct CatalogueReport {
+struct BackupVerifyReport {
   std::vector<VerifiedBackup> backups;
   bool ok = true;
 };
@@ -32,8 +32,8 @@ struct CatalogueReport {
 // quarantine makes the report fail only if it is named. Backups that are too damaged to be listed
 // are noted, and make the report fail if they are newer than "latest" or no backup is named.
 // An offloaded backup is read at its destination.
-Result<CatalogueReport> VerifyBackups(const config::BackupConfig& config,
-                                      const std::vector<std::string>& names, const Env& env);
+Result<BackupVerifyReport> VerifyBackups(const config::BackupConfig& config,
+                                         const std::vector<std::string>& names, const Env& env);
 
 struct VerifyOptions {
   Files::Path path;  // a file or a directory

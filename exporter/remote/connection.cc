@@ -50,7 +50,7 @@ constexpr ErrorReason kHostUnreachable{"host_unreachable"};
 
 }  // namespace
 
-Result<OwnProgram> OwnProgram::Read(Files& files) {
+Result<OwnBinary> OwnBinary::Read(Files& files) {
   constexpr const char* kOwnFile = "/proc/self/exe";
   // Behind a launcher, that link leads to the dynamic loader. The launcher also works on the other
   // nodes, because the chart installs the same files there.
@@ -62,10 +62,10 @@ Result<OwnProgram> OwnProgram::Read(Files& files) {
   }
   Sha256 digest;
   digest.Add(bytes);
-  return OwnProgram{path.string(), std::move(bytes), FormatHex(digest.Digest())};
+  return OwnBinary{path.string(), std::move(bytes), FormatHex(digest.Digest())};
 }
 
-std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnProgram& binary) {
+std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnBinary& binary) {
   if (ssh.target.empty()) return {"sh", "-c", kAsRoot, kRunOwn, binary.path, kAgentCommand};
   std::vector<std::string> argv = {"ssh",
                                    "-T",
@@ -84,7 +84,7 @@ std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnProgram& b
 
 Result<std::unique_ptr<Connection>> Connection::Start(std::vector<std::string> command,
                                                       Milliseconds timeout,
-                                                      const OwnProgram& binary) {
+                                                      const OwnBinary& binary) {
   if (command.front() == "ssh" && !FindProgram("ssh")) {
     return Status(Code::kNotFound, "ssh is not in PATH",
                   "install it. If the members are pods or containers, run `recover "
@@ -96,8 +96,7 @@ Result<std::unique_ptr<Connection>> Connection::Start(std::vector<std::string> c
   return connection;
 }
 
-Result<std::unique_ptr<Connection>> Connection::Open(const SshOptions& ssh,
-                                                     const OwnProgram& binary,
+Result<std::unique_ptr<Connection>> Connection::Open(const SshOptions& ssh, const OwnBinary& binary,
                                                      Milliseconds timeout) {
   const auto open = [&](std::vector<std::string> prefix) -> Result<std::unique_ptr<Connection>> {
     std::ranges::move(AgentCommand(ssh, binary), std::back_inserter(prefix));
@@ -116,7 +115,7 @@ Result<std::unique_ptr<Connection>> Connection::Open(const SshOptions& ssh,
           fmt::format("ssh as {}: {}; as root", account->name, as_operator.error().cause()));
 }
 
-Status Connection::Handshake(const OwnProgram& binary) {
+Status Connection::Handshake(const OwnBinary& binary) {
   Link handshake_link(process_->channel(), kHandshakeTimeout);
   Result<Message> greeting = handshake_link.Receive();
   if (greeting.ok() && FindField(greeting->head, "needs_program") != nullptr) {

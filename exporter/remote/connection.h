@@ -19,12 +19,12 @@ namespace warden::remote {
 inline constexpr const char* kAgentCommand = "remote-agent";
 
 // The running binary, for copying to other hosts.
-struct OwnProgram {
+struct OwnBinary {
   std::string path;
   std::string bytes;
   std::string sha256;
 
-  static Result<OwnProgram> Read(Files& files);
+  static Result<OwnBinary> Read(Files& files);
 };
 
 struct SshOptions {
@@ -33,19 +33,19 @@ struct SshOptions {
 };
 
 // The command that starts the agent. Pure.
-std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnProgram& binary);
+std::vector<std::string> AgentCommand(const SshOptions& ssh, const OwnBinary& binary);
 
 // For one thread at a time. The agent ends with the connection, but never within a step.
 class Connection {
  public:
   // Copies the binary unless the host has an identical one. Errors quote ssh or sudo. Under sudo,
   // ssh runs as the operator first, and as root if that fails.
-  static Result<std::unique_ptr<Connection>> Open(const SshOptions& ssh, const OwnProgram& binary,
+  static Result<std::unique_ptr<Connection>> Open(const SshOptions& ssh, const OwnBinary& binary,
                                                   Milliseconds timeout);
   // The same for a command that starts an agent directly, such as `kubectl exec`.
   static Result<std::unique_ptr<Connection>> Start(std::vector<std::string> command,
                                                    Milliseconds timeout,
-                                                   const OwnProgram& binary = {});
+                                                   const OwnBinary& binary = {});
   Connection(std::unique_ptr<Coprocess> process, Milliseconds timeout)
       : process_(std::move(process)), link_(process_->channel(), timeout) {}
 
@@ -58,7 +58,7 @@ class Connection {
   Status Explain(const Status& failure);
 
  private:
-  Status Handshake(const OwnProgram& binary);
+  Status Handshake(const OwnBinary& binary);
   Status End(const Status& failure);
 
   std::unique_ptr<Coprocess> process_;

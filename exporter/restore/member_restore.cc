@@ -169,7 +169,7 @@ Result<Journal> RestoreStopped(const RunOptions& options, const Env& env) {
   }
   // Once the new data is in place, only the report remains to be written.
   const bool is_swapped = begun && begun->state == RunState::kSwapped;
-  if (!is_swapped) WARDEN_RETURN_IF_ERROR(CheckAllIsDown(options, env));
+  if (!is_swapped) WARDEN_RETURN_IF_ERROR(CheckOldMembersAreDown(options, env));
   const auto node = machine::MakeStoppedNode();
   MemberRun member{.node = *node, .env = env};
   for (const TitledStage& each : kStages) {
@@ -181,7 +181,7 @@ Result<Journal> RestoreStopped(const RunOptions& options, const Env& env) {
 
 }  // namespace
 
-Status CheckAllIsDown(const RunOptions& options, const Env& env) {
+Status CheckOldMembersAreDown(const RunOptions& options, const Env& env) {
   WARDEN_RETURN_IF_ERROR(CheckOldCluster(options, env));
   WARDEN_ASSIGN_OR_RETURN(const std::string down,
                           CheckIsDown(PeerUrlsOf(options.plan, options.member),
@@ -220,7 +220,7 @@ Status PreviewMember(const RunOptions& run, const Env& env) {
   machine::ReportPreflight(preflight.checks, run.ignored, env.progress)
       .IgnoreError("preflight.status has the first failure");
   // The members usually still run during a preview.
-  if (const Status down = CheckAllIsDown(run, env); !down.ok()) {
+  if (const Status down = CheckOldMembersAreDown(run, env); !down.ok()) {
     env.progress.Step("preflight down: not yet: " + down.message());
   }
   return preflight.status;

@@ -45,7 +45,7 @@ Status PreviewMember(const RunOptions& run, const Env& env);
 
 // Checks once that this member and the other old members are down, and that the data does not
 // belong to a source cluster that still runs.
-Status CheckAllIsDown(const RunOptions& options, const Env& env);
+Status CheckOldMembersAreDown(const RunOptions& options, const Env& env);
 
 // Holds the unpacked snapshot and the lock of the data directory while it exists.
 class MemberRestore {

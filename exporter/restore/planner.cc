@@ -53,7 +53,7 @@ void WarnAboutNewerLocalBackups(const backup::Listing& listing,
 // Warns if another etcd-warden, which shares the lock in etcd, may have taken a newer backup.
 Status WarnAboutOtherHosts(Files& files, const recovery_point::Location& source,
                            Findings& remarks) {
-  const Files::Path directory = source.catalogue / backup::kJobsName;
+  const Files::Path directory = source.backup_dir / backup::kJobsName;
   WARDEN_ASSIGN_OR_RETURN(const bool has_jobs, Exists(files, directory));
   if (!has_jobs) return {};  // Attach would create the directory
   WARDEN_ASSIGN_OR_RETURN(const auto store, backup::JobStore::Attach(files, directory));
@@ -103,7 +103,7 @@ Result<Findings> CheckManifestSignature(Files& files, const recovery_point::Loca
 Findings WarnAboutNewerBackups(Files& files, const recovery_point::Location& source) {
   Findings remarks;
   if (!source.refused.empty()) remarks.push_back(PlanRisk("backup", source.refused));
-  const auto listing = backup::ListAbridged(files, source.catalogue);
+  const auto listing = backup::ListAbridged(files, source.backup_dir);
   if (listing.ok()) WarnAboutNewerLocalBackups(*listing, source, remarks);
   for (const Status& read : {listing.status(), WarnAboutOtherHosts(files, source, remarks)}) {
     if (read.ok() || read.code() == Code::kNotFound) continue;
@@ -178,9 +178,9 @@ std::vector<RevisionPoint> PointsOf(const backup::Listing& listing) {
 
 // Adds the initial revision of each restored cluster in `seen`, so that its revision bump does not
 // count as lost writes.
-void AddInitialRevisions(Files& files, const Files::Path& catalogue,
+void AddInitialRevisions(Files& files, const Files::Path& backup_dir,
                          std::vector<RevisionPoint>& seen) {
-  const auto lineage = backup::Lineage::Load(files, catalogue);
+  const auto lineage = backup::Lineage::Load(files, backup_dir);
   if (!lineage.ok()) return lineage.error().IgnoreError("the reported loss is a lower bound");
   for (const backup::RestoredCluster& each : lineage->restores()) {
     const bool was_seen =
@@ -192,8 +192,8 @@ void AddInitialRevisions(Files& files, const Files::Path& catalogue,
 
 // Adds the revisions that the backup directory has recorded. If it cannot be read, the plan warns
 // and assumes that there were more.
-void AddSeenRevisions(Files& files, const Files::Path& catalogue, PlanWishes& cluster_options) {
-  const Result<backup::Listing> listing = backup::ListAbridged(files, catalogue);
+void AddSeenRevisions(Files& files, const Files::Path& backup_dir, PlanWishes& cluster_options) {
+  const Result<backup::Listing> listing = backup::ListAbridged(files, backup_dir);
   if (!listing.ok()) {
     cluster_options.unseen = listing.error().message();
     return;
@@ -203,7 +203,7 @@ void AddSeenRevisions(Files& files, const Files::Path& catalogue, PlanWishes& cl
     cluster_options.listed.insert(cluster_options.listed.end(), backup.members.begin(),
                                   backup.members.end());
   }
-  const auto marks = backup::LoadRevisionMarks(files, catalogue);
+  const auto marks = backup::LoadRevisionMarks(files, backup_dir);
   if (!marks.ok()) {
     cluster_options.unseen = marks.error().message();
     return;
@@ -212,7 +212,7 @@ void AddSeenRevisions(Files& files, const Files::Path& catalogue, PlanWishes& cl
     cluster_options.seen.push_back(
         {.at = mark.at, .revision = mark.revision, .cluster_id = mark.cluster_id});
   }
-  AddInitialRevisions(files, catalogue, cluster_options.seen);
+  AddInitialRevisions(files, backup_dir, cluster_options.seen);
 }
 
 // A new host has only the backup that it fetched. Later copies show the revisions that clients have
@@ -310,12 +310,12 @@ Result<Plan> CreatePlan(PlanOptions options, const Env& env) {
   WARDEN_ASSIGN_OR_RETURN(ReadFacts facts, VerifySource(point, env));
   if (options.on_verified) WARDEN_RETURN_IF_ERROR(options.on_verified(point.file.path()));
   backup::Timeline timeline;
-  if (const Files::Path& catalogue = point.location.catalogue; !catalogue.empty()) {
-    WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(catalogue));
+  if (const Files::Path& backup_dir = point.location.backup_dir; !backup_dir.empty()) {
+    WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(backup_dir));
     // A restore from a destination creates the backup directory, but its preview does not.
     const bool is_new =
-        point.location.scratch && env.files.Stat(catalogue).status().code() == Code::kNotFound;
-    if (!is_new) AddSeenRevisions(env.files, catalogue, cluster_options);
+        point.location.scratch && env.files.Stat(backup_dir).status().code() == Code::kNotFound;
+    if (!is_new) AddSeenRevisions(env.files, backup_dir, cluster_options);
     const bool is_bumped = cluster_options.bump == PlanWishes::Bump::kAsNeeded
                                ? facts.facts.holds_kubernetes
                                : cluster_options.bump != PlanWishes::Bump::kNone;

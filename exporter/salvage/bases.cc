@@ -30,7 +30,7 @@ Status CheckMember(Candidate& candidate, const Wal& wal) {
   const mvcc::Contents& before = candidate.keys->contents();
   if (!HasRaftState(before) || wal.ids.member_id == 0) return {};
   WARDEN_ASSIGN_OR_RETURN(const auto after,
-                          FollowMembership(before, wal, wal.After(candidate.base.index)));
+                          ApplyMembershipChanges(before, wal, wal.After(candidate.base.index)));
   const auto has_member = [&](const mvcc::Contents& contents) {
     return std::ranges::count(contents.members, wal.ids.member_id, &mvcc::Member::id) > 0 ||
            std::ranges::count(contents.voters, wal.ids.member_id) > 0;
@@ -52,7 +52,7 @@ bool SpansHole(const Candidate& candidate, const Wal& wal) {
   if (after_hole == 0) return false;
   const std::uint64_t term = wal.entries[after_hole - 1].term;
   if (candidate.keys->contents().term.value_or(term) != term) return false;
-  if (after_hole == wal.entries.size()) return wal.is_torn || wal.is_cut_off;
+  if (after_hole == wal.entries.size()) return wal.is_torn || wal.is_truncated;
   return wal.entries[after_hole].term == term;
 }
 
@@ -177,7 +177,7 @@ bool HasRaftState(const mvcc::Contents& contents) {
   return contents.term.value_or(0) > 0 && VersionAtLeast(contents.cluster_version, 3, 5);
 }
 
-Result<Audit> JudgeCandidate(Candidate& candidate, const Wal& wal, const std::stop_token& stop) {
+Result<Audit> ValidateCandidate(Candidate& candidate, const Wal& wal, const std::stop_token& stop) {
   // etcd replaces a missing or empty file with a new database before it fails.
   if (candidate.base.index == 0) candidate.Reject(Flaw::kDamaged, "it contains no data");
   if (!candidate.is_own()) CheckWalCoverage(candidate, wal);
@@ -211,8 +211,8 @@ Result<Audit> JudgeCandidate(Candidate& candidate, const Wal& wal, const std::st
   return audit;
 }
 
-Status JudgeCandidates(std::vector<Candidate>& candidates, const Wal& wal, const Request& request,
-                       const Env& env) {
+Status ValidateCandidates(std::vector<Candidate>& candidates, const Wal& wal,
+                          const Request& request, const Env& env) {
   bool begins_empty = wal.begins_empty && !request.trusts_database;
   for (Candidate& candidate : candidates) {
     if (candidate.rejection) continue;
@@ -220,7 +220,7 @@ Status JudgeCandidates(std::vector<Candidate>& candidates, const Wal& wal, const
       candidate.is_forced = true;
       continue;
     }
-    const Result<Audit> audit = JudgeCandidate(candidate, wal, env.stop);
+    const Result<Audit> audit = ValidateCandidate(candidate, wal, env.stop);
     WARDEN_RETURN_IF_ERROR(candidate.CheckUnchanged());
     WARDEN_RETURN_IF_ERROR(audit.status());
     // Data from before the first entry shows that the cluster started from an existing database.

@@ -13,13 +13,13 @@ namespace warden::salvage {
 bool HasRaftState(const mvcc::Contents& contents);
 
 // Rejects a verified candidate if it does not fit the WAL.
-Result<Audit> JudgeCandidate(Candidate& candidate, const Wal& wal, const std::stop_token& stop);
+Result<Audit> ValidateCandidate(Candidate& candidate, const Wal& wal, const std::stop_token& stop);
 
 // Rejects the candidates that do not fit the WAL, and adds the empty base if that fits. A file in
 // the member's directory fits unless there is evidence against it. Any other file needs evidence
 // that it shares the WAL's history.
-Status JudgeCandidates(std::vector<Candidate>& candidates, const Wal& wal, const Request& request,
-                       const Env& env);
+Status ValidateCandidates(std::vector<Candidate>& candidates, const Wal& wal,
+                          const Request& request, const Env& env);
 
 // The entries that can be applied to the base.
 WalEntries EntriesFor(const Base& base, const Wal& wal, bool has_etcd);

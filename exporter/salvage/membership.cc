@@ -89,8 +89,8 @@ std::string StoredMember(const mvcc::Member& member) {
 
 }  // namespace
 
-Result<mvcc::Contents> FollowMembership(mvcc::Contents contents, const Wal& wal,
-                                        WalEntries entries) {
+Result<mvcc::Contents> ApplyMembershipChanges(mvcc::Contents contents, const Wal& wal,
+                                              WalEntries entries) {
   for (const WalEntry& entry : entries) {
     contents.consistent_index = entry.index;
     contents.term = entry.term;

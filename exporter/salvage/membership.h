@@ -9,8 +9,8 @@
 namespace warden::salvage {
 
 // Returns `contents` with the members, cluster version, index and term after the entries.
-Result<mvcc::Contents> FollowMembership(mvcc::Contents contents, const Wal& wal,
-                                        WalEntries entries);
+Result<mvcc::Contents> ApplyMembershipChanges(mvcc::Contents contents, const Wal& wal,
+                                              WalEntries entries);
 
 // Returns the edits that store these fields, and the storage version, in a database.
 datadir::BucketEdits MembershipEdits(const mvcc::Contents& contents);

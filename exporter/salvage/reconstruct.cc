@@ -168,7 +168,7 @@ class Reconstruction {
   Status Validate(Candidate& candidate) const {
     WARDEN_RETURN_IF_ERROR(VerifyCandidate(candidate, env_));
     if (candidate.rejection) return {};
-    WARDEN_RETURN_IF_ERROR(JudgeCandidate(candidate, wal_, env_.stop).status());
+    WARDEN_RETURN_IF_ERROR(ValidateCandidate(candidate, wal_, env_.stop).status());
     if (candidate.rejection) return {};
     Status checked = CheckLiveKeys(*candidate.keys, pages_, wal_, env_);
     if (checked.code() != Code::kDataLoss) return checked;

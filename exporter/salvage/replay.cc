@@ -155,8 +155,8 @@ Result<drill::EtcdProgram> FindReplayEtcd(const std::string& cluster_version,
   if (!wanted.ok()) return wanted.error().WithCode(Code::kFailedPrecondition).WithReason(kNoEtcd);
 
   std::vector<std::vector<Files::Path>> searches(1);  // an empty list means the usual places
-  if (request.etcd_programs) {
-    std::vector<Files::Path> named = request.etcd_programs();
+  if (request.etcd_binaries) {
+    std::vector<Files::Path> named = request.etcd_binaries();
     if (!named.empty()) searches.insert(searches.begin(), std::move(named));
   }
   std::vector<std::string> unsuitable;

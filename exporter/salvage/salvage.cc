@@ -28,7 +28,7 @@ class SalvageRun {
     WARDEN_ASSIGN_OR_RETURN(candidates_, OpenCandidates(request_, env_));
     const Files::Path wal_dir = request_.wal_dir.value_or(request_.data_dir / "member" / "wal");
     WARDEN_ASSIGN_OR_RETURN(wal_, ReadWal(wal_dir, env_));
-    WARDEN_RETURN_IF_ERROR(JudgeCandidates(candidates_, wal_, request_, env_));
+    WARDEN_RETURN_IF_ERROR(ValidateCandidates(candidates_, wal_, request_, env_));
     const auto leads_into_wal = [this](const Candidate& each) {
       return !each.rejection && (each.is_forced || !wal_.RunUpTo(each.base.index).empty() ||
                                  !wal_.RunAfter(each.base.index).empty());
@@ -92,7 +92,7 @@ class SalvageRun {
     WARDEN_ASSIGN_OR_RETURN(base_, ChooseBase(candidates_, wal_, has_etcd, env_));
     if (base_ == nullptr) return {};
     entries_ = EntriesFor(base_->base, wal_, has_etcd);
-    WARDEN_ASSIGN_OR_RETURN(contents_, FollowMembership(base_->contents(), wal_, entries_));
+    WARDEN_ASSIGN_OR_RETURN(contents_, ApplyMembershipChanges(base_->contents(), wal_, entries_));
     return {};
   }
 
@@ -164,7 +164,7 @@ class SalvageRun {
     report_.has_v2_keys = has_v2_keys || wal_.has_v2_writes;
     // In an undamaged member, a torn record was never synced, and so never acknowledged.
     if (request_.trusts_database) return {};
-    if (wal_.is_torn || wal_.is_cut_off) {
+    if (wal_.is_torn || wal_.is_truncated) {
       report_.wal_end = WalEnd::kTorn;
     } else if (wal_.entries.empty() || known > wal_.known_index) {
       report_.wal_end = WalEnd::kMissing;

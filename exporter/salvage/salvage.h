@@ -27,7 +27,7 @@ struct Request {
   bool accepts_short_wal = false;
   // Returns etcd binaries to prefer to those that a drill would find. It is only called if there
   // are entries to replay, and may be empty.
-  std::function<std::vector<Files::Path>()> etcd_programs = {};
+  std::function<std::vector<Files::Path>()> etcd_binaries = {};
   // An existing directory that only the caller can enter. Salvage removes what it creates there.
   Files::Path scratch = {};
   Milliseconds timeout = Seconds(1800);  // for the scratch etcd

@@ -66,7 +66,7 @@ class WalIndexer {
                       NoteDamage(fmt::format("{} is damaged at byte {}", label, offset));
                     }});
     if (end == 0) NoteDamage(fmt::format("{} has no readable record", label));
-    wal_.is_cut_off = bytes.size() - end < datadir::kFieldBytes;
+    wal_.is_truncated = bytes.size() - end < datadir::kFieldBytes;
     // The name holds the index that the file's first entry was going to get.
     if (name.index > last_index() + 1) wal_.known_index = name.index - 1;
     wal_.files.push_back(std::move(file));

@@ -50,7 +50,7 @@ struct Wal {
   bool begins_empty = false;      // entry 1 created a cluster without data
   bool is_restored = false;       // it begins with a restore
   bool is_torn = false;           // there is damage after the last intact entry
-  bool is_cut_off = false;        // the last file lacks the zeros that etcd preallocates
+  bool is_truncated = false;      // the last file lacks the zeros that etcd preallocates
   bool has_v2_writes = false;
   std::vector<std::string> damage;
 

@@ -177,7 +177,7 @@ class WalMerger {
 // The index up to which the pages may reflect the WAL.
 std::uint64_t IndexOfPages(const Wal& wal, const mvcc::Contents& contents) {
   if (contents.consistent_index.value_or(0) > 0) return *contents.consistent_index;
-  return wal.is_torn || wal.is_cut_off ? wal.known_index + 1 : wal.known_index;
+  return wal.is_torn || wal.is_truncated ? wal.known_index + 1 : wal.known_index;
 }
 
 // The last intact run of the tree shows the outcome of every write up to its newest put, so these

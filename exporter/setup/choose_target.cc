@@ -43,7 +43,7 @@ bool IsDefaultInUse(const Candidates& candidates) {
 }
 
 // Whether an endpoint of the target leads from this host to the etcd.
-bool LeadsTo(const Target& target, const EtcdCandidate& etcd) {
+bool ConnectsTo(const Target& target, const EtcdCandidate& etcd) {
   return std::ranges::any_of(target.cluster.endpoints, [&](const Endpoint& endpoint) {
     if (etcd.workload) return etcd.workload->Serves(endpoint.url, false);
     return etcd.access && etcd.access->endpoint == endpoint;
@@ -112,7 +112,7 @@ class TargetChooser {
     Result<Target> connection = ChooseConnection();
     // The defaults of this host say nothing about pods, and must not block a named container.
     const Status ignored = flags_.container.empty() ? Status() : connection.status();
-    if ((!flags_.stateful_set.name.empty() || !ignored.ok()) && !IsTyped())
+    if ((!flags_.stateful_set.name.empty() || !ignored.ok()) && !HasExplicitConnection())
       connection = DropDefaults();
     WARDEN_ASSIGN_OR_RETURN(Target target, std::move(connection));
     WARDEN_ASSIGN_OR_RETURN(const EtcdCandidate* etcd, ChooseWorkload(target));
@@ -129,14 +129,14 @@ class TargetChooser {
 
  private:
   // Whether the command line itself says how to connect.
-  bool IsTyped() const {
+  bool HasExplicitConnection() const {
     return flags_.destination || !flags_.config_file.empty() ||
-           (!flags_.typed.empty() && flags_.names_connection());
+           (!flags_.explicit_flag.empty() && flags_.specifies_connection());
   }
 
   Result<Target> DropDefaults() {
     notes_.clear();
-    if (flags_.typed.empty()) return Target();
+    if (flags_.explicit_flag.empty()) return Target();
     return WithUser(Target());
   }
 
@@ -147,18 +147,19 @@ class TargetChooser {
   }
 
   Result<Target> ChooseConnection() {
-    if (!flags_.config_file.empty() && !flags_.typed.empty()) {
+    if (!flags_.config_file.empty() && !flags_.explicit_flag.empty()) {
       return Status(Code::kInvalidArgument,
-                    flags_.typed +
+                    flags_.explicit_flag +
                         " cannot be used together with --config.file, which has the endpoints and "
                         "their settings");
     }
     if (flags_.destination) return FromDestination(*flags_.destination);
-    if (!flags_.cluster.empty() && !flags_.typed.empty())
+    if (!flags_.cluster.empty() && !flags_.explicit_flag.empty())
       return Status(Code::kInvalidArgument, "--cluster needs --config.file");
     const std::string file = ConfigFileFor(flags_, environment_);
-    if (flags_.names_config()) return FromConfig(file, flags_.cluster);
-    if (flags_.has_endpoints || (flags_.has_tls && flags_.names_workload())) return FromEtcdctl();
+    if (flags_.specifies_config()) return FromConfig(file, flags_.cluster);
+    if (flags_.has_endpoints || (flags_.has_tls && flags_.specifies_workload()))
+      return FromEtcdctl();
     if (file.empty()) return FromHost();
     if (environment_.is_from_variable) return FromConfig(file, "");
     NoteUnknown("etcd instances", found_.local_failure);
@@ -188,7 +189,7 @@ class TargetChooser {
     Target target;
     if (!flags_.config_file.empty()) {
       WARDEN_ASSIGN_OR_RETURN(target, FromConfig(flags_.config_file, flags_.cluster));
-    } else if (flags_.names_connection()) {
+    } else if (flags_.specifies_connection()) {
       WARDEN_ASSIGN_OR_RETURN(target, FromEtcdctl());
       if (!flags_.has_endpoints) target.cluster.endpoints = saved.endpoints;
     } else {
@@ -214,15 +215,15 @@ class TargetChooser {
     if (flags_.scope.loads_config) return target;
     WARDEN_ASSIGN_OR_RETURN(const auto* cluster, ChooseCluster(*found_.config, name));
     target.cluster = *cluster;
-    if (flags_.names_config()) return target;  // a flag outranks ETCDCTL_USER
+    if (flags_.specifies_config()) return target;  // a flag outranks ETCDCTL_USER
     return WithUser(std::move(target));
   }
 
   Result<Target> FromEtcdctl() {
-    Target target{.is_named = flags_.names_connection()};
+    Target target{.is_named = flags_.specifies_connection()};
     WARDEN_ASSIGN_OR_RETURN(target.cluster, flags_.etcdctl);
     // A cron job that relies on etcdctl's defaults would send a mail for this line.
-    if (flags_.typed.empty() && environment_.is_terminal) {
+    if (flags_.explicit_flag.empty() && environment_.is_terminal) {
       const std::vector<Endpoint>& endpoints = target.cluster.endpoints;
       notes_.emplace_back(fmt::format("using {}{} (etcdctl {})", endpoints.front().url,
                                       endpoints.size() > 1 ? " and other endpoints" : "",
@@ -288,7 +289,7 @@ class TargetChooser {
   }
 
   // Whether the endpoints are those of a daemon in the network of these containers.
-  bool LeadsInside(const Target& target, const EtcdCandidate& etcd) const {
+  bool UsesContainerNetwork(const Target& target, const EtcdCandidate& etcd) const {
     const auto is_inside = [&](const Endpoint& each) {
       return found_.internal_urls.contains(each.url) && etcd.workload->Serves(each.url, true);
     };
@@ -298,7 +299,7 @@ class TargetChooser {
 
   // Returns nullptr if the members do not run in containers or pods.
   Result<const EtcdCandidate*> ChooseWorkload(const Target& target) {
-    if (flags_.names_workload()) return FindNamedWorkload();
+    if (flags_.specifies_workload()) return FindNamedWorkload();
     const bool controls = flags_.scope.containers == ContainerUse::kControl;
     const bool may_ask = flags_.scope.containers == ContainerUse::kAskDaemon && !target.is_named;
     if (!controls && !may_ask) return nullptr;
@@ -314,8 +315,8 @@ class TargetChooser {
     }
     for (const EtcdCandidate& each : found_.workloads) {
       if (each.is_service) continue;
-      if (!takes_any && LeadsTo(target, each)) return &each;
-      if (!takes_any && !LeadsInside(target, each)) continue;
+      if (!takes_any && ConnectsTo(target, each)) return &each;
+      if (!takes_any && !UsesContainerNetwork(target, each)) continue;
       if (found_.workloads.size() == 1) return &each;
       return ListWorkloads();  // every compose project can have the same service names
     }
@@ -357,7 +358,7 @@ class TargetChooser {
   }
 
   Status AddWorkload(Target& target, const EtcdCandidate& etcd) {
-    if (!LeadsTo(target, etcd)) WARDEN_RETURN_IF_ERROR(Redirect(target, etcd));
+    if (!ConnectsTo(target, etcd)) WARDEN_RETURN_IF_ERROR(Redirect(target, etcd));
     target.workload = etcd.workload;
     target.asks_daemon =
         target.cluster.endpoints.empty() || (!target.is_named && HasRunningDaemon(*etcd.workload));
@@ -372,11 +373,11 @@ class TargetChooser {
     if (!file.empty() && flags_.config_file.empty()) {
       WARDEN_ASSIGN_OR_RETURN(target, DropDefaults());
       notes_.emplace_back(file + " is not used, because it describes a different cluster");
-    } else if (!file.empty() && !flags_.container.empty() && !LeadsInside(target, etcd)) {
+    } else if (!file.empty() && !flags_.container.empty() && !UsesContainerNetwork(target, etcd)) {
       WARDEN_RETURN_IF_ERROR(CheckConfigOwner(target, etcd));
     }
-    if (!flags_.names_workload()) notes_.emplace_back("using the cluster of " + name);
-    if (!flags_.names_workload() && flags_.destination) {
+    if (!flags_.specifies_workload()) notes_.emplace_back("using the cluster of " + name);
+    if (!flags_.specifies_workload() && flags_.destination) {
       target.unconfirmed =
           Status(Code::kFailedPrecondition,
                  name + " has data, and only its service name links it to these backups",
@@ -395,7 +396,7 @@ class TargetChooser {
     if (std::ranges::find_first_of(own, target.cluster.endpoints) != own.end()) return {};
     for (const auto* others : {&found_.workloads, &found_.local}) {
       for (const EtcdCandidate& other : *others) {
-        if (!LeadsTo(target, other) && !LeadsInside(target, other)) continue;
+        if (!ConnectsTo(target, other) && !UsesContainerNetwork(target, other)) continue;
         if (named.is_service && !other.workload) continue;  // this can be its own unit
         return {
             Code::kInvalidArgument,
@@ -405,11 +406,11 @@ class TargetChooser {
             "use the configuration of this container, or correct the endpoints"};
       }
     }
-    const std::string doubt = fmt::format("cannot verify that {} describes container/{}",
-                                          target.config_file, flags_.container);
-    notes_.emplace_back("warning: " + doubt);
+    const std::string caveat = fmt::format("cannot verify that {} describes container/{}",
+                                           target.config_file, flags_.container);
+    notes_.emplace_back("warning: " + caveat);
     target.unconfirmed =
-        Status(Code::kFailedPrecondition, doubt + ", so its backups may be another cluster's",
+        Status(Code::kFailedPrecondition, caveat + ", so its backups may be another cluster's",
                "set its endpoints to the container's published port or service name, or omit "
                "--config.file and pass a snapshot with --from FILE if one is needed");
     return {};
@@ -469,7 +470,7 @@ std::string ConfigFileFor(const TargetFlags& flags, const TargetEnvironment& env
   if (!flags.config_file.empty() || flags.destination) return flags.config_file;
   if (!flags.cluster.empty()) return environment.config_file;
   // An etcd user need not be allowed to read the installed file.
-  if (flags.names_connection() || (flags.user && !environment.is_from_variable)) return "";
+  if (flags.specifies_connection() || (flags.user && !environment.is_from_variable)) return "";
   return environment.config_file;
 }
 

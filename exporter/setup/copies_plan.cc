@@ -378,7 +378,7 @@ Status CheckDestinationOwner(Files& files, const InitOptions& options, const Ins
     return std::filesystem::weakly_canonical(path, ignored);
   };
   if (plan.remote.starts_with('/') &&
-      datadir::IsWithin(resolve(plan.remote), resolve(plan.catalogue))) {
+      datadir::IsWithin(resolve(plan.remote), resolve(plan.backup_directory))) {
     return {Code::kInvalidArgument, plan.remote + " is inside the backup directory",
             "choose a destination on another disk"};
   }
@@ -390,9 +390,10 @@ Status CheckDestinationOwner(Files& files, const InitOptions& options, const Ins
     if (file.path.filename() != kManifestKeyName) continue;
     WARDEN_RETURN_IF_ERROR(WriteAtomically(files, key_file, file.content));
   }
-  offsite::Destination remote_store(
-      {.cluster = options.cluster.name, .directory = plan.catalogue, .manifest_key_file = key_file},
-      planned.config, files);
+  offsite::Destination remote_store({.cluster = options.cluster.name,
+                                     .directory = plan.backup_directory,
+                                     .manifest_key_file = key_file},
+                                    planned.config, files);
   if (!remote_store.Look(deadline).ok())
     return {};  // the checks after the installation report this
   if (!options.adopts) {

@@ -93,7 +93,7 @@ bool MayBeDestinationUrl(std::string_view text) {
 
 Status ReadKeyFileStorage(Files& files, const Files::Path& scratch, DestinationOptions& options) {
   if (options.key_file.empty()) return {};
-  const std::string remote = offsite::RemoteOfUrl(options.place);
+  const std::string remote = offsite::RemoteOfUrl(options.location);
   WARDEN_ASSIGN_OR_RETURN(const KeyFile keys,
                           KeyFile::Read(options.key_file).WithContext("--key-file"));
   WARDEN_ASSIGN_OR_RETURN(const auto saved, keys.StorageFor(remote));
@@ -112,11 +112,11 @@ Status ReadKeyFileStorage(Files& files, const Files::Path& scratch, DestinationO
 Result<offsite::SavedSettings> ReadDestinationSettings(const DestinationOptions& options,
                                                        Files& files, const Deadline& deadline) {
   const config::DestinationConfig destination{.name = kDestinationName,
-                                              .remote = offsite::RemoteOfUrl(options.place),
+                                              .remote = offsite::RemoteOfUrl(options.location),
                                               .rclone_config = options.rclone_config,
                                               .storage = options.storage};
   const std::string& remote = destination.remote;
-  WARDEN_RETURN_IF_ERROR(config::CheckNoCredentials(options.place).WithContext("--destination"));
+  WARDEN_RETURN_IF_ERROR(config::CheckNoCredentials(options.location).WithContext("--destination"));
   if (!FindProgram("rclone"))
     return Status(Code::kNotFound, "rclone is required to read destinations, but is not in PATH",
                   "install it");
@@ -184,7 +184,7 @@ Result<config::ValidConfig> LoadDestinationConfig(const DestinationOptions& opti
   const std::string text = FormatReaderConfig(
       cluster, options.key_file.empty() ? "" : std::filesystem::absolute(options.key_file),
       {.directory = options.directory,
-       .remote = offsite::RemoteOfUrl(options.place),
+       .remote = offsite::RemoteOfUrl(options.location),
        .age_recipients = settings.age_recipients,
        .storage = options.storage});
   std::vector<std::string> warnings;

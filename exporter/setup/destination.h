@@ -18,7 +18,7 @@ inline constexpr const char* kDestinationName = "offsite";
 bool MayBeDestinationUrl(std::string_view text);
 
 struct DestinationOptions {
-  std::string place;
+  std::string location;
   Files::Path key_file = {};
   std::string cluster = {};  // a name or ID; needed only if several clusters share the location
   bool accepts_unproven = false;

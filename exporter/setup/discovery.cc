@@ -17,7 +17,7 @@
 #include "exporter/machine/kubeadm_checks.h"
 #include "exporter/machine/listens.h"
 #include "exporter/recover/database.h"
-#include "exporter/recover/look.h"
+#include "exporter/recover/inspection.h"
 #include "exporter/workload/containers.h"
 
 namespace warden::setup {
@@ -28,7 +28,7 @@ using machine::InstalledEtcd;
 constexpr Seconds kProbeTime{2};
 constexpr Milliseconds kConnectTime{500};  // on loopback
 constexpr Seconds kResolveTime{5};
-constexpr const char* kUsualBackups = "/var/lib/etcd-warden";
+constexpr const char* kDefaultBackupRoot = "/var/lib/etcd-warden";
 
 // TLS flags override the discovered files, which fill in the rest.
 config::TlsConfig MergeTls(config::TlsConfig given, const config::TlsConfig& found) {
@@ -80,7 +80,7 @@ class Discovery {
       if (opened.ok()) found_.workloads.push_back({.workload = *std::move(opened)});
       return std::move(found_);
     }
-    bool is_decided = flags_.destination || flags_.names_config() || flags_.has_endpoints ||
+    bool is_decided = flags_.destination || flags_.specifies_config() || flags_.has_endpoints ||
                       !flags_.etcdctl.ok() || (!file.empty() && environment.is_from_variable);
     if (!is_decided) SearchHost();
     if (!is_decided && !file.empty()) {
@@ -90,7 +90,7 @@ class Discovery {
     const ContainerUse use = flags_.scope.containers;
     const bool may_be_container =
         use == ContainerUse::kAskDaemon || (file.empty() && !HasLocalEtcd(found_));
-    if (flags_.names_workload() || use == ContainerUse::kControl ||
+    if (flags_.specifies_workload() || use == ContainerUse::kControl ||
         (!is_decided && may_be_container))
       ListContainers();
     if (is_decided) return std::move(found_);
@@ -147,14 +147,14 @@ class Discovery {
 
   void ProbeDefaultAddress() {
     const etcd::ClusterView view = Observe(*flags_.etcdctl);
-    const etcd::EndpointView& answer = view.endpoints.front();
+    const etcd::EndpointView& response = view.endpoints.front();
     DefaultAddress& result = found_.default_address;
-    result.responds = etcd::IsAnswered(answer.status) || answer.has_answered;
-    result.hangs = answer.status.error && etcd::SaysNoAnswer(*answer.status.error);
+    result.responds = etcd::IsAnswered(response.status) || response.has_answered;
+    result.hangs = response.status.error && etcd::SaysNoAnswer(*response.status.error);
     if (result.hangs && !result.responds) {
       // The kernel accepts connections for a frozen etcd, which tells it from a firewall.
       const auto tcp =
-          machine::AskAddress(env_.resolver, answer.endpoint.url, env_.After(kConnectTime));
+          machine::AskAddress(env_.resolver, response.endpoint.url, env_.After(kConnectTime));
       result.drops_packets = tcp.ok() && *tcp == TcpAnswer::kSilent;
     }
     for (const etcd::Member& member : etcd::AgreedMembers(view).value_or(etcd::MemberList())) {
@@ -232,12 +232,12 @@ class Discovery {
 
   // One unreadable directory does not hide the others.
   Status ListBackups() {
-    WARDEN_ASSIGN_OR_RETURN(const auto entries, IfPresent(env_.files.List(kUsualBackups)));
+    WARDEN_ASSIGN_OR_RETURN(const auto entries, IfPresent(env_.files.List(kDefaultBackupRoot)));
     Status failure;
     for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
       // The daemon keeps its socket here. Symbolic links to directories still count.
       if (entry.is_regular || (!entry.is_directory && entry.name.ends_with(".sock"))) continue;
-      Status added = AddBackups(Files::Path(kUsualBackups) / entry.name);
+      Status added = AddBackups(Files::Path(kDefaultBackupRoot) / entry.name);
       if (failure.ok()) failure = std::move(added);
     }
     return failure;

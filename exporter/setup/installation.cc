@@ -37,32 +37,33 @@ Result<FileOwner> AddServiceUser(Files& files, const std::stop_token& stop) {
 
 // A directory that exists keeps its owner and its permissions.
 Status MakeDirectory(Files& files, const Files::Path& path, unsigned mode,
-                     const std::optional<FileOwner>& owner, std::vector<Files::Path>& made) {
+                     const std::optional<FileOwner>& owner, std::vector<Files::Path>& created) {
   WARDEN_ASSIGN_OR_RETURN(const bool exists, Exists(files, path));
   if (exists || !path.has_relative_path()) return {};
-  WARDEN_RETURN_IF_ERROR(MakeDirectory(files, path.parent_path(), 0755, std::nullopt, made));
+  WARDEN_RETURN_IF_ERROR(MakeDirectory(files, path.parent_path(), 0755, std::nullopt, created));
   WARDEN_RETURN_IF_ERROR(files.MakeDirectories(path));
-  made.push_back(path);
+  created.push_back(path);
   WARDEN_RETURN_IF_ERROR(SetMode(path, mode));
   return owner ? files.ChangeOwner(path, *owner) : Status();
 }
 
 // `readers` has the group of the service, if there is a service.
 Status WriteNewFile(Files& files, const NewFile& file, const std::optional<FileOwner>& readers,
-                    std::vector<Files::Path>& made) {
+                    std::vector<Files::Path>& created) {
   using Kind = NewFile::Kind;
   const bool is_private = file.kind == Kind::kPrivate || file.kind == Kind::kSecret;
   const Files::Path partial = file.path.string() + std::string(kPartialSuffix);
-  WARDEN_RETURN_IF_ERROR(MakeDirectory(files, file.path.parent_path(), 0755, std::nullopt, made));
-  made.push_back(partial);
+  WARDEN_RETURN_IF_ERROR(
+      MakeDirectory(files, file.path.parent_path(), 0755, std::nullopt, created));
+  created.push_back(partial);
   WARDEN_RETURN_IF_ERROR(WriteAtomically(files, partial, file.content));
   if (is_private && readers) WARDEN_RETURN_IF_ERROR(files.ChangeOwner(partial, *readers));
   const unsigned private_mode = readers ? 0640 : 0600;
-  const unsigned public_mode = file.kind == Kind::kProgram ? 0755 : 0644;
+  const unsigned public_mode = file.kind == Kind::kExecutable ? 0755 : 0644;
   if (file.kind != Kind::kKept)
     WARDEN_RETURN_IF_ERROR(SetMode(partial, is_private ? private_mode : public_mode));
   WARDEN_RETURN_IF_ERROR(files.RenameNew(partial, file.path));
-  made.back() = file.path;
+  created.back() = file.path;
   return files.SyncDirectory(file.path.parent_path());
 }
 
@@ -106,7 +107,7 @@ Status RemoveNewDirectory(Files& files, const Files::Path& path) {
 }  // namespace
 
 Status Install(Files& files, const Installation& installation, const std::stop_token& stop,
-               std::vector<Files::Path>& made) {
+               std::vector<Files::Path>& created) {
   const Files::Path& config_file = installation.config_file;
   std::optional<FileOwner> service;
   std::optional<FileOwner> readers;
@@ -114,16 +115,16 @@ Status Install(Files& files, const Installation& installation, const std::stop_t
     WARDEN_ASSIGN_OR_RETURN(service, AddServiceUser(files, stop));
     readers = FileOwner{.user = 0, .group = service->group};
   }
-  WARDEN_RETURN_IF_ERROR(MakeDirectory(files, config_file.parent_path(), 0750, readers, made));
+  WARDEN_RETURN_IF_ERROR(MakeDirectory(files, config_file.parent_path(), 0750, readers, created));
   for (const Files::Path& directory : installation.data_directories) {
-    WARDEN_RETURN_IF_ERROR(MakeDirectory(files, directory, 0700, service, made));
+    WARDEN_RETURN_IF_ERROR(MakeDirectory(files, directory, 0700, service, created));
   }
   for (const NewFile& file : installation.files) {
     if (file.path == config_file && installation.replaces_sample) {
       WARDEN_RETURN_IF_ERROR(files.RenameNew(config_file, SampleOf(installation)));
-      made.push_back(SampleOf(installation));
+      created.push_back(SampleOf(installation));
     }
-    if (!file.exists) WARDEN_RETURN_IF_ERROR(WriteNewFile(files, file, readers, made));
+    if (!file.exists) WARDEN_RETURN_IF_ERROR(WriteNewFile(files, file, readers, created));
   }
   if (!service) return {};
   WARDEN_RETURN_IF_ERROR(CheckServiceReads(files, installation, *service));
@@ -143,9 +144,9 @@ Result<bool> RestartRunningService(const Installation& installation, const std::
 
 Status UpdateService(Files& files, const std::vector<NewFile>& drop_ins,
                      const std::stop_token& stop) {
-  std::vector<Files::Path> made;
+  std::vector<Files::Path> created;
   for (const NewFile& file : drop_ins)
-    WARDEN_RETURN_IF_ERROR(WriteNewFile(files, file, std::nullopt, made));
+    WARDEN_RETURN_IF_ERROR(WriteNewFile(files, file, std::nullopt, created));
   WARDEN_RETURN_IF_ERROR(ReloadSystemd(stop));
   if (!IsServiceActive()) return {};
   // No restart here: the watcher restarts the service only if that is needed and safe.
@@ -155,9 +156,9 @@ Status UpdateService(Files& files, const std::vector<NewFile>& drop_ins,
 }
 
 Status Uninstall(Files& files, const Installation& installation,
-                 const std::vector<Files::Path>& made, const std::stop_token& stop) {
+                 const std::vector<Files::Path>& created, const std::stop_token& stop) {
   Status first;
-  for (auto path = made.rbegin(); path != made.rend(); ++path) {
+  for (auto path = created.rbegin(); path != created.rend(); ++path) {
     const Result<DirectoryEntry> entry = files.Stat(*path);
     if (entry.status().code() == Code::kNotFound) continue;
     Status removed;

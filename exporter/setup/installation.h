@@ -37,7 +37,7 @@ struct InitOptions {
 struct NewFile {
   enum class Kind {
     kPublic,
-    kProgram,
+    kExecutable,
     kPrivate,  // only root and the service can read it
     kSecret,   // like kPrivate, but an existing file may have any content
     kKept,     // an existing file stays, and the service cannot read it
@@ -55,7 +55,7 @@ struct Installation {
   bool has_service = false;      // systemd runs the daemon, as kServiceUser
   std::vector<Files::Path> data_directories = {};
   std::vector<NewFile> files = {};  // the configuration is the last one
-  Files::Path catalogue = {};
+  Files::Path backup_directory = {};
   std::string remote = {};    // empty: no copies are made
   Files::Path key_file = {};  // a new file that the operator must keep; empty: there is none
   std::vector<std::string> needed_with_key = {};  // a recovery also needs these
@@ -71,7 +71,7 @@ Result<Installation> PlanInstallation(Files& files, const InitOptions& options);
 // Adds the user, creates the directories, writes the files, and checks that the service can read
 // them. Adds each new path to `created`, even on failure. Can run again after it was killed.
 Status Install(Files& files, const Installation& installation, const std::stop_token& stop,
-               std::vector<Files::Path>& made);
+               std::vector<Files::Path>& created);
 
 // Restarts the service if it is running, and returns whether it was. Packages start it with their
 // sample configuration, which `systemctl enable --now` would leave in effect. A reload is not
@@ -84,6 +84,6 @@ Status UpdateService(Files& files, const std::vector<NewFile>& drop_ins,
 
 // Removes what Install has created, except the user, and restores the package's sample.
 Status Uninstall(Files& files, const Installation& installation,
-                 const std::vector<Files::Path>& made, const std::stop_token& stop);
+                 const std::vector<Files::Path>& created, const std::stop_token& stop);
 
 }  // namespace warden::setup

@@ -93,9 +93,9 @@ Result<Installation> PlanInstallation(Files& files, const InitOptions& options) 
   WARDEN_RETURN_IF_ERROR(CheckIsNew(files, plan));
   const Path backups = is_system ? directory : directory / "backups";
   plan.data_directories = {backups};
-  plan.catalogue = backups / options.cluster.name;
+  plan.backup_directory = backups / options.cluster.name;
   WARDEN_ASSIGN_OR_RETURN(BackupChoices choices, PlanCopies(files, options, plan));
-  choices.directory = plan.catalogue;
+  choices.directory = plan.backup_directory;
   choices.files = options.files;
   if (choices.files && choices.files->age_recipients.empty() && choices.age_recipients.empty()) {
     return Status(Code::kInvalidArgument, "--control-plane-files needs an encryption key",
@@ -104,7 +104,7 @@ Result<Installation> PlanInstallation(Files& files, const InitOptions& options) 
   if (choices.files && !choices.files->age_recipients.empty())
     plan.needed_with_key.emplace_back("the private key for --files-recipient");
   if (choices.files && !is_system) choices.files->sealed_directory = directory / "sealed";
-  choices.min_free = machine::SuggestMinFree(files, plan.catalogue);
+  choices.min_free = machine::SuggestMinFree(files, plan.backup_directory);
   const std::string config = FormatFullConfig(options.cluster, choices);
   WARDEN_RETURN_IF_ERROR(config::Loader("the new configuration").CheckText(config));
   WARDEN_RETURN_IF_ERROR(PlanSecrets(options, plan));

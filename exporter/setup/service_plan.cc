@@ -105,10 +105,10 @@ Status PlanEtcdCopy(Files& files, const config::ClusterConfig& cluster, Installa
     const bool is_member = std::ranges::any_of(etcd.client_urls, is_endpoint) ||
                            std::ranges::any_of(etcd.listen_client_urls, is_endpoint);
     if (etcd.is_hint || !is_member) continue;
-    const Path executable = machine::FindRunningProgram({files, none}, etcd.data_dir);
+    const Path executable = machine::FindRunningBinary({files, none}, etcd.data_dir);
     if (executable.empty() || IsInSystemdPath(executable)) continue;
     WARDEN_ASSIGN_OR_RETURN(std::string bytes, files.ReadAll(executable, kExecutableBytesMax));
-    plan.files.push_back({drill::kCopiedEtcd, std::move(bytes), NewFile::Kind::kProgram});
+    plan.files.push_back({drill::kCopiedEtcd, std::move(bytes), NewFile::Kind::kExecutable});
     break;
   }
   return {};
@@ -195,7 +195,7 @@ Status PlanService(Files& files, const InitOptions& options, Installation& plan)
     if (!datadir::IsWithin(executable, "/usr") && !datadir::IsWithin(executable, "/opt")) {
       WARDEN_ASSIGN_OR_RETURN(std::string bytes, files.ReadAll(executable, kExecutableBytesMax));
       executable = kInstalledBinary;
-      plan.files.push_back({executable, std::move(bytes), NewFile::Kind::kProgram});
+      plan.files.push_back({executable, std::move(bytes), NewFile::Kind::kExecutable});
     }
     constexpr std::string_view kPackaged = "/usr/bin/etcd-warden";
     std::string unit(ServiceUnit());

@@ -53,13 +53,13 @@ struct TargetFlags {
   // An invalid variable is harmless while a flag overrides it, so these errors are reported late.
   Result<config::ClusterConfig> etcdctl;  // endpoints (default: 127.0.0.1:2379) and TLS
   std::optional<Result<config::AuthConfig>> user = {};
-  std::string typed = {};  // the first etcdctl flag on the command line itself
+  std::string explicit_flag = {};  // the first etcdctl flag on the command line itself
   bool has_endpoints = false;
   bool has_tls = false;
 
-  bool names_config() const { return !config_file.empty() || !cluster.empty(); }
-  bool names_connection() const { return has_endpoints || has_tls; }
-  bool names_workload() const { return !container.empty() || !stateful_set.name.empty(); }
+  bool specifies_config() const { return !config_file.empty() || !cluster.empty(); }
+  bool specifies_connection() const { return has_endpoints || has_tls; }
+  bool specifies_workload() const { return !container.empty() || !stateful_set.name.empty(); }
 };
 
 struct TargetEnvironment {

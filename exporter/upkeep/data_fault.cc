@@ -95,16 +95,16 @@ FoundFault JudgeHashes(const Look& state, std::uint64_t id, const collector::Has
   return {Fault::kNone, text};
 }
 
-Files::Path LogDirectoryOf(const machine::InstalledEtcd& etcd) {
+Files::Path WalDirectoryOf(const machine::InstalledEtcd& etcd) {
   return etcd.wal_dir.value_or(etcd.data_dir / "member" / "wal");
 }
 
-Result<LogHead> ReadLogHead(Files& files, const machine::InstalledEtcd& etcd) {
-  LogHead head;
-  WARDEN_ASSIGN_OR_RETURN(const auto entries, IfPresent(files.List(LogDirectoryOf(etcd))));
+Result<WalHead> ReadWalHead(Files& files, const machine::InstalledEtcd& etcd) {
+  WalHead head;
+  WARDEN_ASSIGN_OR_RETURN(const auto entries, IfPresent(files.List(WalDirectoryOf(etcd))));
   if (!entries) return head;
   for (const DirectoryEntry& entry : *entries) {
-    if (datadir::IsWalFile(entry.name)) head.files.push_back(LogDirectoryOf(etcd) / entry.name);
+    if (datadir::IsWalFile(entry.name)) head.files.push_back(WalDirectoryOf(etcd) / entry.name);
   }
   std::ranges::sort(head.files);
   for (const Files::Path& path : head.files) {
@@ -141,7 +141,7 @@ FoundFault JudgeRejoin(const StoppedData& data, std::uint64_t id, const etcd::Me
     }
   }
   // Only a leader that has not changed since remembers how much of the log the member had.
-  if (has_quorum && data.end && data.end->cause == machine::EndCause::kSetBack) {
+  if (has_quorum && data.end && data.end->cause == machine::EndCause::kRolledBack) {
     return {Fault::kDataLost,
             "its data was rolled back, so etcd exits with \"" + data.end->message + "\""};
   }
@@ -169,7 +169,7 @@ Result<MemberFiles> ReadMemberFiles(Files& files, const machine::InstalledEtcd& 
   WARDEN_ASSIGN_OR_RETURN(
       snapshot::Verification verified,
       snapshot::VerifyFile(files, database, {.with_digests = false, .stop = stop, .progress = {}}));
-  const auto head = ReadLogHead(files, etcd).IgnoreError("the WAL is read below if it matters");
+  const auto head = ReadWalHead(files, etcd).IgnoreError("the WAL is read below if it matters");
   const bool lacks_wal = head && head->files.empty();
   // Without a WAL, etcd does not use its database.
   const FoundFault no_wal{Fault::kDataLost, "its WAL is missing"};
@@ -213,7 +213,7 @@ Result<FoundFault> JudgeFiles(const Look& state, std::uint64_t id,
   const mvcc::Inspection& inspection = *read.database->inspection;
   if (WasBootstrappedAgain(inspection, state, id))
     return FoundFault{Fault::kDataLost, kStartedEmptyText};
-  WARDEN_ASSIGN_OR_RETURN(const LogHead head, ReadLogHead(context.env.files, etcd));
+  WARDEN_ASSIGN_OR_RETURN(const WalHead head, ReadWalHead(context.env.files, etcd));
   // etcd would apply the committed entries of the WAL when it starts.
   mvcc::HistorySummary history{.revision = inspection.revision(), .applied_index = read.log.commit};
   StoppedData data{.history = history, .end = machine::FindEtcdEnd(context.read_etcd_log())};

@@ -64,15 +64,15 @@ bool IsDisputed(const Look& state, const collector::HashCheck& check);
 // Diagnoses a voting member that responds.
 FoundFault JudgeHashes(const Look& state, std::uint64_t id, const collector::HashCheck& check);
 
-Files::Path LogDirectoryOf(const machine::InstalledEtcd& etcd);
+Files::Path WalDirectoryOf(const machine::InstalledEtcd& etcd);
 
 // Every WAL file starts with the member and cluster IDs, so they survive most damage.
-struct LogHead {
+struct WalHead {
   std::vector<Files::Path> files;  // empty: there is no WAL
   std::optional<datadir::WalIds> ids;
   bool began_empty = false;  // the cluster was bootstrapped without data
 };
-Result<LogHead> ReadLogHead(Files& files, const machine::InstalledEtcd& etcd);
+Result<WalHead> ReadWalHead(Files& files, const machine::InstalledEtcd& etcd);
 
 // The intact files of a member that does not serve reads.
 struct StoppedData {

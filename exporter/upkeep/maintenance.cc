@@ -39,7 +39,7 @@ Status CheckCanSpare(const Look& state, const etcd::Member& member,
                         "silence add etcd_cluster=NAME --duration={} --comment=maintenance`, "
                         "where NAME is the cluster's name in the configuration",
                         FormatDuration(request.duration)),
-            kMeansDowntime};
+            kWouldCauseDowntime};
   }
   if (!state.Alarms(etcd::AlarmType::kNoSpace).empty()) {
     return {Code::kFailedPrecondition, "etcd cannot store the window during a NOSPACE alarm",

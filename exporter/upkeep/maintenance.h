@@ -11,7 +11,7 @@
 
 namespace warden::upkeep {
 
-inline constexpr ErrorReason kMeansDowntime{"means_downtime"};
+inline constexpr ErrorReason kWouldCauseDowntime{"means_downtime"};
 inline constexpr ErrorReason kCannotSpareMember{"cannot_spare_member"};
 inline constexpr ErrorReason kClockDiffers{"clock_differs"};
 inline constexpr ErrorReason kNotCaughtUp{"not_caught_up"};

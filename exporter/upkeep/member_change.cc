@@ -21,7 +21,7 @@ constexpr std::array kCommandNames = {"member remove", "member add", "member pro
 Result<ChangePlan> PlanAdd(const MemberChange& change, const Look& state) {
   const std::string urls = Join(change.peer_urls, ",");
   WARDEN_RETURN_IF_ERROR(Refuse("add " + change.member,
-                                FindObstaclesToAdd(state, change.member, change.peer_urls),
+                                FindBlockersToAdd(state, change.member, change.peer_urls),
                                 change.ignored));
   const etcd::Member* added = state.FindAt(change.peer_urls);
   const std::string cluster = InitialCluster(state.members, added, change.member, change.peer_urls);
@@ -46,7 +46,7 @@ Result<ChangePlan> PlanAdd(const MemberChange& change, const Look& state) {
 Result<ChangePlan> PlanRemove(const MemberChange& change, const Look& state,
                               const etcd::Member& member) {
   const std::string what = "remove " + etcd::Describe(member);
-  WARDEN_RETURN_IF_ERROR(Refuse(what, FindObstaclesToRemove(state, member), change.ignored));
+  WARDEN_RETURN_IF_ERROR(Refuse(what, FindBlockersToRemove(state, member), change.ignored));
   const diagnosis::Verdict verdict = state.Diagnose();
   const bool works = verdict.Works(member.id);
   const int voters = verdict.voters - (member.is_learner ? 0 : 1);
@@ -73,9 +73,9 @@ Result<ChangePlan> PlanUpdate(const MemberChange& change, const Look& state, etc
     return ChangePlan{
         .member = member, .summary = who + " has " + urls + " already", .is_needed = false};
   }
-  WARDEN_RETURN_IF_ERROR(Refuse(
-      "update " + who, FindObstaclesToUpdate(state, *state.Find(member.id), change.peer_urls),
-      change.ignored));
+  WARDEN_RETURN_IF_ERROR(
+      Refuse("update " + who, FindBlockersToUpdate(state, *state.Find(member.id), change.peer_urls),
+             change.ignored));
   const std::string old = Join(std::exchange(member.peer_urls, change.peer_urls), ",");
   return ChangePlan{
       .member = member,
@@ -162,11 +162,11 @@ Result<ChangePlan> PlanChange(const MemberChange& change, const Look& state) {
     plan.is_needed = member->is_learner;
     plan.summary = plan.is_needed ? "promote " + who + " once it has caught up"
                                   : who + " is already a voting member";
-    WARDEN_RETURN_IF_ERROR(Refuse("promote " + who, FindObstaclesToPromote(state, *member)));
+    WARDEN_RETURN_IF_ERROR(Refuse("promote " + who, FindBlockersToPromote(state, *member)));
     return plan;
   }
   WARDEN_RETURN_IF_ERROR(
-      Refuse("transfer leadership to " + who, FindObstaclesToLead(state, *member)));
+      Refuse("transfer leadership to " + who, FindBlockersToLead(state, *member)));
   plan.is_needed = state.Diagnose().leader_id != member->id;
   plan.summary = plan.is_needed ? "transfer leadership to " + who : who + " is already the leader";
   return plan;

@@ -45,7 +45,7 @@ Blockers CheckPeerUrls(const Look& state, const etcd::Member* own,
   }
   const std::vector<std::string> others = state.PeerUrlsBeside(own == nullptr ? 0 : own->id);
   for (const std::string& url : peer_urls) {
-    const std::string problem = machine::IsPlainText(url) ? machine::FindFaultOfPeerUrl(url, others)
+    const std::string problem = machine::IsPlainText(url) ? machine::FindPeerUrlProblem(url, others)
                                                           : "has special characters";
     if (problem.empty()) continue;
     blockers.push_back({kArgumentsCheck, Join({url, problem}, " "), "correct --peer-urls"});
@@ -61,7 +61,7 @@ bool AddsWhileAVoterIsDown(const Look& state, int leaving) {
          verdict.voters_working > (verdict.voters - leaving + 1) / 2;
 }
 
-Blockers FindObstaclesToRemove(const Look& state, const etcd::Member& member) {
+Blockers FindBlockersToRemove(const Look& state, const etcd::Member& member) {
   const diagnosis::Verdict verdict = state.Diagnose();
   if (const auto lost = FindLostQuorum(verdict)) return {*lost};
   const diagnosis::MemberState member_state = verdict.Find(member.id)->state;
@@ -92,8 +92,8 @@ Blockers FindObstaclesToRemove(const Look& state, const etcd::Member& member) {
   return all;
 }
 
-Blockers FindObstaclesToAdd(const Look& state, const std::string& name,
-                            const std::vector<std::string>& peer_urls) {
+Blockers FindBlockersToAdd(const Look& state, const std::string& name,
+                           const std::vector<std::string>& peer_urls) {
   const diagnosis::Verdict verdict = state.Diagnose();
   if (const auto lost = FindLostQuorum(verdict)) return {*lost};
   const etcd::Member* added = state.FindAt(peer_urls);
@@ -105,7 +105,7 @@ Blockers FindObstaclesToAdd(const Look& state, const std::string& name,
   }
   for (const etcd::Member& each : state.members) {
     if (each.peer_urls.empty() || !blockers.empty()) continue;
-    const std::string problem = machine::FindFaultOfPeerUrl(each.peer_urls.front(), peer_urls);
+    const std::string problem = machine::FindPeerUrlProblem(each.peer_urls.front(), peer_urls);
     if (problem.empty()) continue;
     blockers.push_back(
         {kArgumentsCheck, "the peer URL of member " + etcd::Describe(each) + " " + problem,
@@ -121,15 +121,15 @@ Blockers FindObstaclesToAdd(const Look& state, const std::string& name,
   return blockers;
 }
 
-Blockers FindObstaclesToPromote(const Look& state, const etcd::Member& member) {
+Blockers FindBlockersToPromote(const Look& state, const etcd::Member& member) {
   if (const auto lost = FindLostQuorum(state.Diagnose())) return {*lost};
   if (etcd::ReachedMembers(state.view, state.members).contains(member.id)) return {};
   return {{kQuorumCheck, "the member is not responding, so it could not vote",
            "start its etcd, or add its client URL to --endpoints"}};
 }
 
-Blockers FindObstaclesToUpdate(const Look& state, const etcd::Member& member,
-                               const std::vector<std::string>& peer_urls) {
+Blockers FindBlockersToUpdate(const Look& state, const etcd::Member& member,
+                              const std::vector<std::string>& peer_urls) {
   const diagnosis::Verdict verdict = state.Diagnose();
   if (const auto lost = FindLostQuorum(verdict)) return {*lost};
   Blockers blockers = CheckPeerUrls(state, &member, peer_urls);
@@ -161,7 +161,7 @@ Blockers FindObstaclesToUpdate(const Look& state, const etcd::Member& member,
   return blockers;
 }
 
-Blockers FindObstaclesToLead(const Look& state, const etcd::Member& member) {
+Blockers FindBlockersToLead(const Look& state, const etcd::Member& member) {
   if (const auto lost = FindLostQuorum(state.Diagnose())) return {*lost};
   Blockers blockers = FindBlockersOfCheck(state, 0, kMembersCheck);
   std::erase_if(blockers, [&](const Obstacle& each) { return each.member_id != member.id; });

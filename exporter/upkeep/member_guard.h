@@ -13,13 +13,13 @@ namespace warden::upkeep {
 inline constexpr std::string_view kToleranceCheck = "tolerance";
 
 // An unhealthy member can always be removed while the others have a quorum.
-std::vector<Obstacle> FindObstaclesToRemove(const Look& state, const etcd::Member& member);
-std::vector<Obstacle> FindObstaclesToAdd(const Look& state, const std::string& name,
-                                         const std::vector<std::string>& peer_urls);
-std::vector<Obstacle> FindObstaclesToPromote(const Look& state, const etcd::Member& member);
-std::vector<Obstacle> FindObstaclesToUpdate(const Look& state, const etcd::Member& member,
-                                            const std::vector<std::string>& peer_urls);
-std::vector<Obstacle> FindObstaclesToLead(const Look& state, const etcd::Member& member);
+std::vector<Obstacle> FindBlockersToRemove(const Look& state, const etcd::Member& member);
+std::vector<Obstacle> FindBlockersToAdd(const Look& state, const std::string& name,
+                                        const std::vector<std::string>& peer_urls);
+std::vector<Obstacle> FindBlockersToPromote(const Look& state, const etcd::Member& member);
+std::vector<Obstacle> FindBlockersToUpdate(const Look& state, const etcd::Member& member,
+                                           const std::vector<std::string>& peer_urls);
+std::vector<Obstacle> FindBlockersToLead(const Look& state, const etcd::Member& member);
 
 // Whether etcd accepts a new member while a voting member is down, after `leaving` unhealthy ones
 // were removed. Older versions never do. Newer ones need a quorum with the new member counted as

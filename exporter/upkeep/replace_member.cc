@@ -151,7 +151,7 @@ Result<ReplaceOutcome> PlanRemainingSteps(const ReplaceJournal& previous, const 
 Status RefuseGoodData(const Replacement& replacement, const ReplaceTarget& target) {
   const std::string name = target.replaces.empty() ? replacement.member : target.replaces;
   const std::string elsewhere =
-      target.remark.empty()
+      target.manual_reason.empty()
           ? ""
           : "if it is a service or a static pod, run the command as root on its host; ";
   return {Code::kFailedPrecondition,
@@ -193,7 +193,7 @@ Result<ReplaceOutcome> PlanAllSteps(const Look& state, const ReplaceOptions& opt
   progress.Step("member " + name + ": " + replacement.found.Format(progress.printer()));
   // An operator who names an unreachable member on its successor's host, or with --manual, has
   // declared it lost.
-  const bool is_given_up = replacement.fault == Fault::kAway && target.remark.empty();
+  const bool is_given_up = replacement.fault == Fault::kAway && target.manual_reason.empty();
   const bool is_wanted =
       NeedsReplacement(replacement.fault) || is_given_up || options.replaces_good_data;
   if (is_wanted || (hashes && !hashes->mismatched.empty())) {
@@ -235,8 +235,8 @@ Result<ReplaceOutcome> PrepareReplacement(const ReplaceOptions& options,
                           LoadReplaceJournal(context.env.files, target.etcd.data_dir));
   WARDEN_ASSIGN_OR_RETURN(const Look state, LookAtMembers(context.cluster, context.env.clock,
                                                           options.look_timeout, context.env.stop));
-  if (!target.remark.empty()) {
-    context.env.progress.Step(target.remark +
+  if (!target.manual_reason.empty()) {
+    context.env.progress.Step(target.manual_reason +
                               ", so you must perform the steps on the member's host yourself");
   }
   if (previous && IsContinued(*previous, state, context.env.clock.Now())) {
@@ -289,7 +289,7 @@ Status ExecuteReplacement(ReplaceJournal& journal, const ReplaceOptions& options
 Result<ReplaceOutcome> RunReplacement(ReplaceCommand command, const Env& caller) {
   ReplaceOptions& options = command.options;
   command.request.is_preview = options.is_preview;
-  command.request.trusts_machine = std::ranges::count(options.ignored, kClusterCheck) > 0;
+  command.request.ignores_cluster_check = std::ranges::count(options.ignored, kClusterCheck) > 0;
   PosixFiles files(PosixFiles::NewFiles::kOfCaller);
   const Env env = caller.WithFiles(files);
   const Clock& clock = env.clock;

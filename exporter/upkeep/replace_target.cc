@@ -22,7 +22,7 @@ Result<std::optional<ReplaceJournal>> FindUnfinished(Files& files, const Files::
 }
 
 Result<ReplaceTarget> MakeManualTarget(const ReplaceRequest& request, const Look& state,
-                                       Files& files, std::string remark) {
+                                       Files& files, std::string manual_reason) {
   const std::string& named = request.member;
   if (named.empty() || named.starts_with('.') || !HasOnly(named, "._-")) {
     return Status(Code::kInvalidArgument, "the name has special characters", "use the member's ID");
@@ -30,7 +30,7 @@ Result<ReplaceTarget> MakeManualTarget(const ReplaceRequest& request, const Look
   ReplaceTarget target{.etcd = {.source = "the new member", .name = named},
                        .replaces = named,
                        .is_manual = true,
-                       .remark = std::move(remark)};
+                       .manual_reason = std::move(manual_reason)};
   InstalledEtcd& etcd = target.etcd;
   etcd.data_dir = request.directory / named;
   etcd.peer_urls = request.peer_urls;
@@ -60,7 +60,7 @@ std::vector<InstalledEtcd> FindSuccessors(const ReplaceRequest& request, const L
     const bool is_member =
         state.FindAt(etcd.peer_urls) != nullptr || state.FindNamed(etcd.name).ok();
     return !is_member &&
-           (request.trusts_machine || NamesAMember(etcd.initial_cluster, state.members));
+           (request.ignores_cluster_check || NamesAMember(etcd.initial_cluster, state.members));
   });
   return found;
 }

@@ -15,7 +15,7 @@ struct ReplaceRequest {
   std::string member;                       // the name or the id of the old member
   bool is_manual = false;                   // the operator stops and starts etcd
   bool is_preview = false;                  // the command changes nothing
-  bool trusts_machine = false;              // --ignore cluster: its etcd is to join this cluster
+  bool ignores_cluster_check = false;       // --ignore cluster: its etcd is to join this cluster
   std::vector<std::string> peer_urls = {};  // of a manual member; empty: those of the old member
   Files::Path directory = {};               // for the journal of a manual replacement
 };
@@ -26,7 +26,8 @@ struct ReplaceTarget {
   machine::InstalledEtcd etcd;
   std::string replaces = {};  // the old member if it is not this etcd: its name or id, as given
   bool is_manual = false;
-  std::string remark = {};  // why the replacement is manual, if the user has not asked for that
+  std::string manual_reason =
+      {};  // why the replacement is manual, if the user has not asked for that
   // The caller knows that the data of this etcd belongs to a cluster that this cluster has
   // replaced.
   bool has_predecessors_data = false;

@@ -82,7 +82,7 @@ warden_test(etcd_test
           etcd/errors_test.cc etcd/fan_out_test.cc etcd/handshake_test.cc etcd/hash_kv_test.cc
           etcd/health_test.cc etcd/lock_test.cc etcd/lock_trouble_test.cc etcd/maintenance_test.cc etcd/membership_test.cc
           etcd/member_metrics_test.cc etcd/network_test.cc etcd/observe_again_test.cc etcd/observe_test.cc
-          etcd/quota_test.cc etcd/read_proof_test.cc etcd/reads_test.cc etcd/rights_test.cc
+          etcd/quota_test.cc etcd/linearizable_read_test.cc etcd/reads_test.cc etcd/rights_test.cc
           etcd/snapshot_test.cc etcd/survey_test.cc etcd/tokens_test.cc etcd/view_test.cc
   DEPENDS warden_diagnosis warden_fake_etcd)
 

@@ -190,12 +190,12 @@ class MaintenanceCommand {
   }
 
   void WarnAboutMonitoring(const upkeep::MaintenanceOutcome& outcome) {
-    const auto ask_daemon = [this] {
+    const auto query_daemon = [this] {
       return doctor::AskDaemon(target_.config_file, target_.cluster, doctor::DaemonTopic::kCluster,
                                env_.After(2 * target_.timeout));
     };
     doctor::MonitoringCheck check{
-        .ask_daemon = ask_daemon,
+        .query_daemon = query_daemon,
         .is_member_local = upkeep::HasLocalAddress(outcome.member, env_),
         .has_replicas = target_.cluster.backup && target_.cluster.backup->lock};
     if (!flags_.dry_run.given()) check.until = outcome.window->until;

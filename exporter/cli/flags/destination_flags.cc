@@ -120,7 +120,7 @@ Result<config::ValidConfig> DestinationFlags::Load(Console& console) {
   const CLI::Option* unproven = app_.get_option_no_throw("--unproven");
   std::string warning;
   setup::DestinationOptions options{
-      .place = ValueOf("--destination"),
+      .location = ValueOf("--destination"),
       .key_file = key_file,
       .cluster = ValueOf("--cluster"),
       .accepts_unproven = unproven != nullptr && unproven->count() > 0,

@@ -53,7 +53,7 @@ std::string EndpointFlags::FindTyped() const {
 }
 
 setup::TargetFlags EndpointFlags::Read() const {
-  setup::TargetFlags flags{.etcdctl = ParseConnection(), .typed = FindTyped()};
+  setup::TargetFlags flags{.etcdctl = ParseConnection(), .explicit_flag = FindTyped()};
   if (!user_.empty()) flags.user = ParseUser();
   flags.has_endpoints = app_->count("--endpoints") > 0 || !GetVariable(kSrvVariable).empty();
   // A boolean flag at its default value does not count as a TLS setting.

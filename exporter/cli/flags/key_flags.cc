@@ -115,12 +115,12 @@ void BeforeFlags::Declare(CLI::App& app, const std::string& action) {
       ->excludes("--at-time", "--at-revision", "--incident", "--before-deletion");
 }
 
-Status PastSource::Finish(const history::ChangeLog& log) {
-  for (const std::string& note : log.remarks()) Note(command.console(), note);
+Status HistorySource::Finish(const history::ChangeLog& log) {
+  for (const std::string& note : log.notes()) Note(command.console(), note);
   return log.damage();
 }
 
-void PastFlags::Declare(CLI::App& app) {
+void HistorySourceFlags::Declare(CLI::App& app) {
   app.add_option("--from", from_, kStateHelp)
       ->type_name("SNAPSHOT|BACKUP-ID")
       ->capture_default_str();
@@ -129,7 +129,7 @@ void PastFlags::Declare(CLI::App& app) {
   identity_.Declare(app);
 }
 
-std::vector<std::string> PastFlags::Arguments() const {
+std::vector<std::string> HistorySourceFlags::Arguments() const {
   std::vector<std::string> words;
   if (from_ != "latest") words = {"--from", from_};
   if (!destination_.empty()) words.insert(words.end(), {"--destination", destination_});
@@ -139,9 +139,9 @@ std::vector<std::string> PastFlags::Arguments() const {
   return words;
 }
 
-Result<std::unique_ptr<PastSource>> PastFlags::Open(Console& console,
-                                                    const ConfigFlags& config) const {
-  auto source = std::make_unique<PastSource>(console);
+Result<std::unique_ptr<HistorySource>> HistorySourceFlags::Open(Console& console,
+                                                                const ConfigFlags& config) const {
+  auto source = std::make_unique<HistorySource>(console);
   source->request = {.source = from_,
                      .destination = destination_,
                      .fetch = identity_.ForFetch(unproven_),

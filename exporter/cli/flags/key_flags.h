@@ -68,8 +68,8 @@ struct BeforeFlags {
 
 // The snapshot or archive to read history from, and the environment for reading it. Create it
 // before starting any thread, because it sets up signal handling.
-struct PastSource {
-  explicit PastSource(Console& console) : command(console) {}
+struct HistorySource {
+  explicit HistorySource(Console& console) : command(console) {}
   Env env() { return command.env(interruption.token()); }
   // Prints the log's notes, and returns an error if part of the log was corrupt.
   Status Finish(const history::ChangeLog& log);
@@ -81,13 +81,13 @@ struct PastSource {
 };
 
 // The flags --from, --destination, --unproven and --key-file.
-class PastFlags {
+class HistorySourceFlags {
  public:
   void Declare(CLI::App& app);
   // The flags that make a suggested command read the same source.
   std::vector<std::string> Arguments() const;
   // Loads the configuration, unless --from names a file.
-  Result<std::unique_ptr<PastSource>> Open(Console& console, const ConfigFlags& config) const;
+  Result<std::unique_ptr<HistorySource>> Open(Console& console, const ConfigFlags& config) const;
 
  private:
   std::string from_ = "latest";

@@ -14,7 +14,7 @@ struct KeysDiffFlags {
   history::Period period;
   bool patch = false;
   ShowFlags show;
-  PastFlags past;
+  HistorySourceFlags past;
   ConfigFlags config;
   FormatFlag format;
 };

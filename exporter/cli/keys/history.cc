@@ -21,7 +21,7 @@ struct KeysHistoryFlags {
   std::size_t limit = 100;
   bool deleted = false;
   EncryptionFlag encryption;
-  PastFlags past;
+  HistorySourceFlags past;
   ConfigFlags config;
   FormatFlag format;
 };

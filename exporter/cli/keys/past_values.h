@@ -16,7 +16,7 @@ struct PastValueFlags {
   SelectorFlags selector;
   MomentFlags moment;
   BeforeFlags before;
-  PastFlags past;
+  HistorySourceFlags past;
   ConfigFlags config;
 
   // `action` is the verb for the help texts, such as "Show".

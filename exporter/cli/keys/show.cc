@@ -41,7 +41,7 @@ Status PrintShown(Console& console, Format format, const history::Values& values
       Note(console, shown.error().message());
       continue;
     }
-    for (const std::string& note : shown->remarks) Note(console, Join({name, note}, ": "));
+    for (const std::string& note : shown->notes) Note(console, Join({name, note}, ": "));
     if (values.size() == 1 && !shown->object && format != Format::kJson) {
       console.bytes() << shown->bytes;
       if (console.is_screen() && !shown->bytes.ends_with('\n')) console.bytes() << "\n";

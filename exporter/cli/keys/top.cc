@@ -21,7 +21,7 @@ struct KeysTopFlags {
   std::size_t limit = 20;
   bool space = false;
   std::string live;
-  PastFlags past;
+  HistorySourceFlags past;
   ConnectionFlags connection;
   FormatFlag format;
 };
@@ -34,8 +34,8 @@ Row UsageToRow(const history::Usage& usage, const history::Usage& total, bool is
     return {name, std::to_string(usage.puts), std::to_string(usage.deletions),
             FormatBytes(usage.bytes), share};
   }
-  return {name, std::to_string(usage.living_keys), FormatBytes(usage.living_bytes),
-          FormatBytes(usage.bytes - usage.living_bytes), share};
+  return {name, std::to_string(usage.live_keys), FormatBytes(usage.live_bytes),
+          FormatBytes(usage.bytes - usage.live_bytes), share};
 }
 
 Json UsageToJson(const history::Usage& usage, bool is_space) {
@@ -44,9 +44,9 @@ Json UsageToJson(const history::Usage& usage, bool is_space) {
             {"deletions", usage.deletions},
             {"bytes", usage.bytes}};
   if (!is_space) return json;
-  json["living_keys"] = usage.living_keys;
-  json["living_bytes"] = usage.living_bytes;
-  json["history_bytes"] = usage.bytes - usage.living_bytes;
+  json["living_keys"] = usage.live_keys;
+  json["living_bytes"] = usage.live_bytes;
+  json["history_bytes"] = usage.bytes - usage.live_bytes;
   return json;
 }
 
@@ -79,7 +79,7 @@ void PrintUsage(Console& console, const KeysTopFlags& flags, const history::Usag
 Status CountLive(Console& console, const KeysTopFlags& flags, history::UsageTable& table) {
   WARDEN_ASSIGN_OR_RETURN(const Milliseconds duration,
                           ParseDuration(flags.live).WithContext("--live"));
-  PastSource source(console);
+  HistorySource source(console);
   WARDEN_ASSIGN_OR_RETURN(const ConnectionFlags::Target target,
                           flags.connection.Resolve(source.command.clock(), console));
   Note(console,
@@ -89,7 +89,7 @@ Status CountLive(Console& console, const KeysTopFlags& flags, history::UsageTabl
 
 // A snapshot assembled from the archive does not have the same old revisions that etcd had, so the
 // default is the newest backup.
-Status CountSnapshotSpace(PastSource& source, const KeysTopFlags& flags,
+Status CountSnapshotSpace(HistorySource& source, const KeysTopFlags& flags,
                           kubernetes::Selector& selector, history::UsageTable& table) {
   recovery_point::Request request = source.request;
   request.target = flags.period.until;

@@ -97,8 +97,8 @@ std::string FormatProposal(recover::Proposal proposal, std::size_t columns,
     text += (text.empty() ? "" : "\n") + FormatColumns(RewordForScreen(members), columns) + "\n";
   }
   for (const std::string& line : recover::Describe(proposal, printer)) text += line + "\n";
-  if (!proposal.changes() && proposal.obstacles.size() == 1) return text;  // printed as the error
-  for (const Status& each : proposal.obstacles) text += "FAULT  " + each.Format(printer) + "\n";
+  if (!proposal.changes() && proposal.blockers.size() == 1) return text;  // printed as the error
+  for (const Status& each : proposal.blockers) text += "FAULT  " + each.Format(printer) + "\n";
   return text;
 }
 
@@ -118,14 +118,15 @@ Result<Files::Path> WriteReport(const std::string& named, const std::string& tex
 }
 
 Status ExecuteRecovery(Console& console, recover::Recovery& recovery, const std::string& plan,
-                       const RecoverDialogue& dialogue, ProgressSink& progress, Json& json) {
+                       const RecoverCommandOptions& command_options, ProgressSink& progress,
+                       Json& json) {
   Status done = recovery.Execute();
   std::vector<std::string> outcome = {recovery.proposal().outcome};
   for (const recover::NextStep& step : recovery.proposal().next_steps)
     outcome.push_back("NEXT   " + step.text.Format(console.printer) + step.command);
   if (!done.ok()) outcome = {"FAILED: " + done.Format(console.printer)};
   const Result<Files::Path> report = WriteReport(
-      dialogue.report,
+      command_options.report,
       plan + "\n" + Join(recovery.Transcript(), "\n") + "\n" + Join(outcome, "\n") + "\n",
       SystemClock().Now());
   json = recovery.ProposalJson();
@@ -171,8 +172,9 @@ int RunRecover(Console& console, const RecoverFlags& flags) {
   Result<recover::Options> options = flags.ssh.Read(*target);
   if (!options.ok()) return FailOnFlags(console, options.error());
   const Result<Milliseconds> timeout = ParseDuration(flags.timeout).WithContext("--timeout");
-  restore::PlanWishes wishes;
-  for (const Status& each : {timeout.status(), flags.moment.Check(), SetBump(flags.bump, wishes)}) {
+  restore::PlanWishes plan_options;
+  for (const Status& each :
+       {timeout.status(), flags.moment.Check(), SetBump(flags.bump, plan_options)}) {
     if (!each.ok()) return Fail(console, kUsage, each);
   }
   if (!flags.base.empty()) {
@@ -182,8 +184,8 @@ int RunRecover(Console& console, const RecoverFlags& flags) {
       return Fail(console, kUsage,
                   opened.WithContext("--base").AndRemedy("pass a snapshot file on this host"));
   }
-  options->bump = wishes.bump;
-  options->bump_by = wishes.bump_by;
+  options->bump = plan_options.bump;
+  options->bump_by = plan_options.bump_by;
   options->uses_ssh = !flags.no_ssh;
   options->gone = flags.gone;
   options->distribution = flags.distribution;
@@ -289,9 +291,9 @@ void FindDaemon(recover::Options& options, const Env& env) {
 }
 
 int RunRecovery(Console& console, recover::Options requested, const ConnectionFlags::Target& target,
-                const RecoverDialogue& dialogue) {
+                const RecoverCommandOptions& command_options) {
   const Interruption interruption;  // must exist before any thread starts
-  const bool is_json = dialogue.format == Format::kJson;
+  const bool is_json = command_options.format == Format::kJson;
   std::ostream& text = is_json ? console.err : console.out;
   ConsoleProgress progress(console, text, "etcd-warden: ");
   const Env env{.progress = progress, .stop = interruption.token()};
@@ -317,17 +319,17 @@ int RunRecovery(Console& console, recover::Options requested, const ConnectionFl
     return FailOnFlags(console, opened.error());
   }
   recover::Recovery& recovery = **opened;
-  dialogue.is_undo ? recovery.ProposeUndo() : recovery.ProposeRecovery();
+  command_options.is_undo ? recovery.ProposeUndo() : recovery.ProposeRecovery();
   const std::string plan = FormatProposal(recovery.proposal(), 0, console.printer);
   text << FormatProposal(recovery.proposal(), console.columns, console.printer) << std::flush;
   Json json = recovery.ProposalJson();
-  Status done = recovery.Remaining();
+  Status done = recovery.CheckNoBlockers();
   if (recovery.proposal().changes() && options.is_preview) {
     text << "\nDry run: nothing was changed. To carry out this plan, omit --dry-run.\n";
   } else if (recovery.proposal().changes()) {
-    done = dialogue.asks ? Confirm(console, interruption.token()) : Status();
+    done = command_options.asks ? Confirm(console, interruption.token()) : Status();
     if (done.code() == Code::kInvalidArgument) return Fail(console, kUsage, done);
-    if (done.ok()) done = ExecuteRecovery(console, recovery, plan, dialogue, progress, json);
+    if (done.ok()) done = ExecuteRecovery(console, recovery, plan, command_options, progress, json);
   }
   print_json(std::move(json), done);
   return done.ok() ? kSuccess : Fail(console, kFailed, done);
@@ -340,7 +342,7 @@ void AllMembersFlags::Declare(CLI::App& app, const std::vector<std::string>& exc
   ssh_.Declare(app, all);
 }
 
-int AllMembersFlags::Run(Console& console, const RecoverDialogue& dialogue,
+int AllMembersFlags::Run(Console& console, const RecoverCommandOptions& command_options,
                          const std::function<Status(recover::Options&)>& complete) const {
   CLI::App without_flags;
   ConnectionFlags connection;
@@ -348,12 +350,12 @@ int AllMembersFlags::Run(Console& console, const RecoverDialogue& dialogue,
   without_flags.parse(std::vector<std::string>());  // reads the variables of etcdctl
   const Result<ConnectionFlags::Target> target = connection.Resolve(
       SystemClock(), console,
-      {.uses_local_backups = dialogue.is_undo, .host_members = ssh_.NamedMembers()});
+      {.uses_local_backups = command_options.is_undo, .host_members = ssh_.NamedMembers()});
   if (!target.ok()) return Fail(console, kUsage, target.error());
   Result<recover::Options> options = ssh_.Read(*target);
   const Status completed = options.ok() ? complete(*options) : options.error();
   if (!completed.ok()) return FailOnFlags(console, completed);
-  return RunRecovery(console, *std::move(options), *target, dialogue);
+  return RunRecovery(console, *std::move(options), *target, command_options);
 }
 
 Run DeclareRecover(CLI::App& app) {

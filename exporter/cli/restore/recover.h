@@ -30,7 +30,7 @@ class SshFlags {
 // Connects to the etcd-warden next to the workload, if there is one. `env` outlives the options.
 void FindDaemon(recover::Options& options, const Env& env);
 
-struct RecoverDialogue {
+struct RecoverCommandOptions {
   Format format = Format::kTable;
   bool is_undo = false;
   bool asks = true;
@@ -40,7 +40,7 @@ struct RecoverDialogue {
 // Inspects the cluster, prints the plan, asks for confirmation, executes the plan and writes the
 // report. Returns the exit code.
 int RunRecovery(Console& console, recover::Options requested, const ConnectionFlags::Target& target,
-                const RecoverDialogue& dialogue);
+                const RecoverCommandOptions& command_options);
 
 // The --all-members flag of `restore run` and `restore undo`. The cluster comes from the plan, or
 // is discovered as for a command without flags.
@@ -50,7 +50,7 @@ class AllMembersFlags {
   void Declare(CLI::App& app, const std::vector<std::string>& excluded);
   bool given() const { return given_; }
   // `complete` adds the other flags of the command to the options.
-  int Run(Console& console, const RecoverDialogue& dialogue,
+  int Run(Console& console, const RecoverCommandOptions& command_options,
           const std::function<Status(recover::Options&)>& complete) const;
 
  private:

@@ -25,7 +25,7 @@
 #include "exporter/setup/config_text.h"
 #include "exporter/setup/copies_plan.h"
 #include "exporter/setup/destination.h"
-#include "exporter/setup/first_look.h"
+#include "exporter/setup/init_cluster.h"
 #include "exporter/setup/installation.h"
 #include "exporter/setup/key_file.h"
 #include "exporter/setup/service_plan.h"
@@ -95,8 +95,8 @@ Result<bool> AskForEncryption(Console& console, const std::stop_token& stop) {
 Status FindCluster(Console& console, const InitFlags& flags, setup::InitOptions& options,
                    const std::stop_token& stop) {
   WARDEN_ASSIGN_OR_RETURN(config::ClusterConfig cluster, flags.endpoints.Find(console));
-  return setup::LookAtCluster(std::move(cluster), flags.endpoints.Read().names_connection(),
-                              options, {.stop = stop});
+  return setup::QueryInitCluster(std::move(cluster), flags.endpoints.Read().specifies_connection(),
+                                 options, {.stop = stop});
 }
 
 Status AddControlPlaneFiles(const InitFlags& flags, setup::InitOptions& options) {

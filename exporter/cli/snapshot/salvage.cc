@@ -140,7 +140,7 @@ class SalvageCommand {
   Result<salvage::Request> MakeRequest(const Files::Path& scratch) {
     salvage::Request request{.data_dir = flags_.data_dir, .scratch = scratch};
     if (!flags_.wal_dir.empty()) request.wal_dir = flags_.wal_dir;
-    request.etcd_programs = [this] {
+    request.etcd_binaries = [this] {
       return std::vector<Files::Path>(flags_.etcd.begin(), flags_.etcd.end());
     };
     for (const std::string& base : flags_.bases) {

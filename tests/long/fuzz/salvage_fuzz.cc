@@ -84,10 +84,10 @@ void CheckDirectory(std::string_view input) {
     previous = entry.index;
   }
   Require(wal.known_index >= previous);
-  Require(FollowMembership({}, wal, wal.entries).ok());
+  Require(ApplyMembershipChanges({}, wal, wal.entries).ok());
 
   std::vector<Candidate> candidates = *OpenCandidates(request, env);
-  Require(JudgeCandidates(candidates, wal, request, env).ok());
+  Require(ValidateCandidates(candidates, wal, request, env).ok());
   ReconstructBase(candidates.front(), wal, "/backups", env)
       .IgnoreError("a damaged bucket may not be writable");
   const Candidate* chosen = *ChooseBase(candidates, wal, /*has_etcd=*/true, env);

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/long/simulation/scene.h"
+#include "tests/long/simulation/host_context.h"
 
 namespace warden::simulation {
 

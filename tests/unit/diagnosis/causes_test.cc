@@ -378,8 +378,8 @@ TEST_F(Causes, AMemberFailsIfOnlyExistingConnectionsWork) {
   sends_page[1] = false;
   Pass(kTwoReadings);
   MetricsHistory& readings = history.readings[view.endpoints[1].endpoint.url];
-  readings.NotePort(true, view.began - kOneReading);
-  readings.NotePort(true, view.began);
+  readings.RecordPortState(true, view.began - kOneReading);
+  readings.RecordPortState(true, view.began);
   verdict = DiagnoseNow();
   EXPECT_TRUE(Summary().starts_with("no_new_connections m2, no_tolerance")) << Summary();
 }

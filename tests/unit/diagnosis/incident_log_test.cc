@@ -154,7 +154,7 @@ TEST_F(IncidentLogTest, EachOutageHasItsOwnStart) {
     Stop(2);
     starts.push_back(view.started + kReading);
     Pass(kMinute);
-    EXPECT_EQ(history.FindBeginning(verdict.findings.at(0)), starts.back());
+    EXPECT_EQ(history.FindStartTime(verdict.findings.at(0)), starts.back());
     StartAll();
     Pass(pause);
   }

@@ -61,8 +61,8 @@ struct Player {
     history.AddReadingsOf(recorded);
     for (const auto& [url, readings] : recorded.readings) {
       if (!readings.closed()) continue;
-      history.readings[url].NotePort(true, readings.closed()->from);
-      history.readings[url].NotePort(true, readings.closed()->until);
+      history.readings[url].RecordPortState(true, readings.closed()->from);
+      history.readings[url].RecordPortState(true, readings.closed()->until);
     }
     // The daemon was also scraped between the frames.
     history.working_since = recorded.working_since;

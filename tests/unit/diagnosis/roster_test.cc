@@ -22,15 +22,15 @@ class Roster : public ::testing::Test, public testing::Incident {
   }
 
   // The verdict of a command that has received the history as JSON.
-  Verdict DiagnoseShared(const UnansweredCalls& calls = {}) const {
+  Verdict DiagnoseShared(const FailedStatusCalls& calls = {}) const {
     const SharedReadings sent{
-        .members = members, .trends = history, .unanswered = calls, .view = view};
+        .members = members, .trends = history, .failed_calls = calls, .view = view};
     const auto got = ReadRecord<SharedReadings>(*ParseJson(WriteRecord(sent).dump()));
     EXPECT_EQ(got.status().message(), "");
     return Diagnose({.view = got->view,
                      .members = &got->members,
                      .history = &got->trends,
-                     .daemon_calls = &got->unanswered});
+                     .daemon_calls = &got->failed_calls});
   }
 };
 
@@ -147,8 +147,8 @@ TEST_F(Roster, ACommandUsesTheDaemonsConnections) {
   EXPECT_TRUE(DiagnoseShared({{url, {"refused"}}}).Has(Cause::kNoConnection));
   FailStatus(view.endpoints[1]);
   EXPECT_TRUE(DiagnoseShared({{url, {"late", true}}}).Has(Cause::kApplyStuck));
-  history.readings[url].NotePort(true, view.began - Seconds(15));
-  history.readings[url].NotePort(true, view.began);
+  history.readings[url].RecordPortState(true, view.began - Seconds(15));
+  history.readings[url].RecordPortState(true, view.began);
   EXPECT_TRUE(DiagnoseShared().Has(Cause::kNoNewConnections));
 }
 

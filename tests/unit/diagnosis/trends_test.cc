@@ -51,7 +51,7 @@ TEST_F(LastHour, AnOutageKeepsItsStartWhenItsCauseChanges) {
          .was_connected = true});
     verdict = DiagnoseNow();
     history.Add(verdict, view);
-    history.AddBeginnings(verdict.findings);
+    history.SetStartTimes(verdict.findings);
     ASSERT_EQ(std::ranges::count(verdict.findings, Cause::kCallHangs, &Finding::cause), 1);
     for (const Finding& finding : verdict.findings)
       EXPECT_EQ(finding.since, start) << finding.found;

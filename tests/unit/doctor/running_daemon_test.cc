@@ -113,8 +113,8 @@ TEST(LocalSocket, IsPrivateAndLimitsRequests) {
   const auto ask = [&](std::size_t bytes) {
     const LocalClient client;
     EXPECT_EQ(*client.Connect(dir / "s"), EffectiveUser());
-    const auto answer = client.Ask(std::string(bytes, 'r'), Env().After(Seconds(20)));
-    return answer.ok() ? answer->size() : 0;
+    const auto response = client.Ask(std::string(bytes, 'r'), Env().After(Seconds(20)));
+    return response.ok() ? response->size() : 0;
   };
   EXPECT_EQ(ask(1 << 20), 0U);
   EXPECT_EQ(ask(10), 4U << 20);

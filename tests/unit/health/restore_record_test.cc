@@ -25,7 +25,7 @@ class RestoreRecordTest : public ::testing::Test {
     config::ClusterConfig config;
     config.backup.emplace().directory = dir_.path();
     watch_ = std::make_unique<DataWatch>(config, cluster_, files_, clock_, log_);
-    Pages(kOriginal, 500);
+    ReportsLoss(kOriginal, 500);
   }
 
   std::string Record(std::uint64_t from, std::uint64_t to, Seconds ahead = {}) const {
@@ -38,7 +38,7 @@ class RestoreRecordTest : public ::testing::Test {
     cluster_->SetScript(script);
   }
   // Observes the cluster in this state, and returns whether a loss is reported.
-  bool Pages(std::uint64_t cluster_id, std::int64_t revision) {
+  bool ReportsLoss(std::uint64_t cluster_id, std::int64_t revision) {
     clock_.Advance(Seconds(15));
     etcd::ClusterView view = warden::testing::MakeView();
     view.began = clock_.Steady();
@@ -58,8 +58,8 @@ class RestoreRecordTest : public ::testing::Test {
   }
   void Restore(Seconds ahead = {}) {
     Serve(Record(kOriginal, kRestored, ahead));
-    ASSERT_FALSE(Pages(kOriginal, 510)) << "the old cluster runs on after the plan";
-    ASSERT_FALSE(Pages(kRestored, 1100));
+    ASSERT_FALSE(ReportsLoss(kOriginal, 510)) << "the old cluster runs on after the plan";
+    ASSERT_FALSE(ReportsLoss(kRestored, 1100));
   }
 
   warden::testing::TempDir dir_;
@@ -106,67 +106,67 @@ TEST_F(RestoreRecordTest, IsFoundInASnapshotThatTakesHalfAnHour) {
 TEST_F(RestoreRecordTest, AnInstanceThatMissedTwoRestoresAcceptsThemLater) {
   Serve(Record(kOriginal, kRestored) + Record(kRestored, kThird));
   clock_.Advance(std::chrono::days(30));
-  EXPECT_FALSE(Pages(kThird, 9000));
+  EXPECT_FALSE(ReportsLoss(kThird, 9000));
 }
 
 TEST_F(RestoreRecordTest, AForeignClusterPagesAndIsSearchedOnlyOnce) {
   Serve(Record(kThird, kRestored));
-  for (int i = 0; i < 5; ++i) EXPECT_TRUE(Pages(kRestored, 1000));
+  for (int i = 0; i < 5; ++i) EXPECT_TRUE(ReportsLoss(kRestored, 1000));
   EXPECT_EQ(cluster_->asked().size(), 1U);
 }
 
 TEST_F(RestoreRecordTest, DoesNotCoverALaterRestoreByAnotherTool) {
   Restore();
-  EXPECT_TRUE(Pages(kThird, 5000));
+  EXPECT_TRUE(ReportsLoss(kThird, 5000));
 }
 
 TEST_F(RestoreRecordTest, DoesNotCoverAWipe) {
   Restore();
-  EXPECT_TRUE(Pages(kOriginal, 1));
-  EXPECT_TRUE(Pages(kOriginal, 5000)) << "new writes do not bring the data back";
+  EXPECT_TRUE(ReportsLoss(kOriginal, 1));
+  EXPECT_TRUE(ReportsLoss(kOriginal, 5000)) << "new writes do not bring the data back";
 }
 
 TEST_F(RestoreRecordTest, DoesNotCoverAWipeIfTheOriginalRevisionIsUnknown) {
   Restore();
   std::filesystem::remove(dir_.path() / backup::kRevisionsName);
-  EXPECT_TRUE(Pages(kOriginal, 1));
+  EXPECT_TRUE(ReportsLoss(kOriginal, 1));
 }
 
 TEST_F(RestoreRecordTest, DoesNotCoverARollbackEvenIfItIsDatedAhead) {
   Restore(Seconds(120));
-  EXPECT_TRUE(Pages(kRestored, 1050));
+  EXPECT_TRUE(ReportsLoss(kRestored, 1050));
 }
 
 TEST_F(RestoreRecordTest, DoesNotCoverAReturnToTheOldData) {
   Restore();
-  EXPECT_TRUE(Pages(kOriginal, 510));
+  EXPECT_TRUE(ReportsLoss(kOriginal, 510));
 }
 
 TEST_F(RestoreRecordTest, AnUndoThatIsRecordedLateEndsTheAlert) {
   Restore();
-  EXPECT_TRUE(Pages(kOriginal, 510));
+  EXPECT_TRUE(ReportsLoss(kOriginal, 510));
   ASSERT_TRUE(*backup::RecordUndo(files_, dir_.path(), kRestored, clock_.Now()));
-  EXPECT_FALSE(Pages(kOriginal, 511));
+  EXPECT_FALSE(ReportsLoss(kOriginal, 511));
 }
 
 TEST_F(RestoreRecordTest, ARecordedUndoDoesNotCoverAWipe) {
   Restore();
   ASSERT_TRUE(*backup::RecordUndo(files_, dir_.path(), kRestored, clock_.Now()));
-  EXPECT_TRUE(Pages(kOriginal, 20));
-  EXPECT_TRUE(Pages(kOriginal, 5000)) << "new writes do not bring the data back";
+  EXPECT_TRUE(ReportsLoss(kOriginal, 20));
+  EXPECT_TRUE(ReportsLoss(kOriginal, 5000)) << "new writes do not bring the data back";
 }
 
 TEST_F(RestoreRecordTest, CoversAPlanThatIsRunDaysLater) {
   Serve(Record(kOriginal, kRestored));
   clock_.Advance(std::chrono::days(2));
-  EXPECT_FALSE(Pages(kOriginal, 900));
-  EXPECT_FALSE(Pages(kRestored, 1000));
+  EXPECT_FALSE(ReportsLoss(kOriginal, 900));
+  EXPECT_FALSE(ReportsLoss(kRestored, 1000));
 }
 
 // Each instance imports the record of whatever it backs up, even if it is a foreign cluster's
 // restore.
 TEST_F(RestoreRecordTest, TheRestoreOfAnotherClusterDoesNotEndALoss) {
-  ASSERT_TRUE(Pages(kOriginal, 1));
+  ASSERT_TRUE(ReportsLoss(kOriginal, 1));
   clock_.Advance(Seconds(1));
   const diagnosis::DataMark found{.cluster_id = kRestored, .revision = 1000, .at = clock_.Now()};
   const std::string record = Record(kThird, kRestored);
@@ -203,9 +203,9 @@ TEST_F(RestoreRecordTest, ACommandAcceptsOnlyTheStartOfARestoredCluster) {
 TEST_F(RestoreRecordTest, PagesOnlyWhileTheRecordCannotBeRead) {
   const std::string record = Record(kOriginal, kRestored);
   cluster_->SetScript({{}, {Code::kUnavailable, "connection reset"}, false});
-  EXPECT_TRUE(Pages(kRestored, 1000));
+  EXPECT_TRUE(ReportsLoss(kRestored, 1000));
   Serve(record);
-  EXPECT_FALSE(Pages(kRestored, 1001));
+  EXPECT_FALSE(ReportsLoss(kRestored, 1001));
 }
 
 }  // namespace

@@ -75,7 +75,7 @@ TEST_F(DeletionsTest, AReplacedPodDoesNotHideTheAccident) {
   const Result<DeletedKeys> found = ChooseIncident(log_, shop_, keys_);
   ASSERT_TRUE(found.ok()) << found.status().message();
   EXPECT_EQ(found->keys, Keys{kSecret});
-  EXPECT_EQ(found->remarks.size(), 2U) << "one for the incident, one for the skipped pod";
+  EXPECT_EQ(found->notes.size(), 2U) << "one for the incident, one for the skipped pod";
   EXPECT_EQ(ChooseIncident(log_, {.names = {kPod}}, keys_)->keys, Keys{kPod});
 }
 
@@ -89,8 +89,8 @@ TEST_F(DeletionsTest, APartOfAnIncidentIsDescribedWithItsOwnKeysAndTime) {
   ASSERT_TRUE(found.ok()) << found.status().message();
   ASSERT_EQ(found->incident.keys, 3U);
   EXPECT_GE(found->began.value_or(WallTime()) - found->incident.began, Seconds(1));
-  EXPECT_TRUE(found->remarks.at(0).starts_with("/app/c ")) << found->remarks[0];
-  EXPECT_EQ(found->remarks[0].find("3 keys"), std::string::npos) << found->remarks[0];
+  EXPECT_TRUE(found->notes.at(0).starts_with("/app/c ")) << found->notes[0];
+  EXPECT_EQ(found->notes[0].find("3 keys"), std::string::npos) << found->notes[0];
 }
 
 TEST_F(DeletionsTest, TwoIncidentsWithMissingKeysNeedAnId) {
@@ -118,7 +118,7 @@ TEST_F(DeletionsTest, AnObjectThatWasDeletedTwiceKeepsItsOriginalAndGetsANote) {
   log_.Delete(kSecret);
   const Result<DeletedKeys> found = FindIncident(log_, id, keys_);
   EXPECT_TRUE(found->later_values.empty());
-  EXPECT_EQ(found->remarks.size(), 2U);
+  EXPECT_EQ(found->notes.size(), 2U);
 }
 
 TEST_F(DeletionsTest, OnlyTheValueMakesAKeyUnderRegistryAnObject) {

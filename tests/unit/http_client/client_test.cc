@@ -139,14 +139,14 @@ TEST(HttpDate, HasOneFormat) {
   EXPECT_EQ(FormatDate(WallTime()), "Thu, 01 Jan 1970 00:00:00 GMT");
 }
 
-TEST(CertainOffset, AllowsForTruncationAndTheRoundTrip) {
+TEST(MinimumClockOffset, AllowsForTruncationAndTheRoundTrip) {
   const WallTime sent_at{Seconds(1000)};
   const WallTime received_at = sent_at + Seconds(2);
-  EXPECT_EQ(CertainOffset(WallTime(Seconds(1001)), sent_at, received_at), Seconds(0));
-  EXPECT_EQ(CertainOffset(WallTime(Seconds(999)), sent_at, received_at), Seconds(0));
-  EXPECT_EQ(CertainOffset(WallTime(Seconds(997)), sent_at, received_at), -Seconds(2));
-  EXPECT_EQ(CertainOffset(WallTime(Seconds(1002)), sent_at, received_at), Seconds(0));
-  EXPECT_EQ(CertainOffset(WallTime(Seconds(1040)), sent_at, received_at), Seconds(38));
+  EXPECT_EQ(MinimumClockOffset(WallTime(Seconds(1001)), sent_at, received_at), Seconds(0));
+  EXPECT_EQ(MinimumClockOffset(WallTime(Seconds(999)), sent_at, received_at), Seconds(0));
+  EXPECT_EQ(MinimumClockOffset(WallTime(Seconds(997)), sent_at, received_at), -Seconds(2));
+  EXPECT_EQ(MinimumClockOffset(WallTime(Seconds(1002)), sent_at, received_at), Seconds(0));
+  EXPECT_EQ(MinimumClockOffset(WallTime(Seconds(1040)), sent_at, received_at), Seconds(38));
 }
 
 }  // namespace

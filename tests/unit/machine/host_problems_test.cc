@@ -69,7 +69,7 @@ TEST(RestartLoopTest, ARebootExplainsTheStop) {
   EXPECT_FALSE(FindRestartLoop(files, etcd, LoopTime(120)));
 }
 
-TEST(RestartLoopTest, TellsAMemberWithoutAQuorumApart) {
+TEST(RestartLoopTest, ReportsWhetherEtcdBecameReady) {
   for (const bool is_ready : {false, true}) {
     const auto loop = FindRestartLoop({MakePodRun(5, 0, 240, is_ready)}, {}, LoopTime(250));
     EXPECT_EQ(loop.value().was_ready, is_ready);

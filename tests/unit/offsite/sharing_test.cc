@@ -317,7 +317,7 @@ TEST_F(SharingTest, NoCopyCountsWhileAnotherHostSuspectsDataLoss) {
   const Ids before = {Upload("a"), Upload("a")};
   UploadMany("b");
   Upload("c");
-  ASSERT_TRUE(backup::SaveLossRecord(posix_, source_.directory, {.doubt = "unknown"}).ok());
+  ASSERT_TRUE(backup::SaveLossRecord(posix_, source_.directory, {.uncertainty = "unknown"}).ok());
   Sync("c");
   Sync("a");
   EXPECT_TRUE(Has(before[0]));

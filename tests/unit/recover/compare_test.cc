@@ -86,7 +86,7 @@ TEST(EtcdEnd, IsTheLastFatalLineSinceTheLastStart) {
   EXPECT_FALSE(FindEtcdEnd({fatal, "  Starting etcd.service - etcd..."}));
   EXPECT_FALSE(FindEtcdEnd({"etcdmain: closed"}));
   const auto end = FindEtcdEnd({"panic: tocommit(34) is out of range [lastIndex(13)]."});
-  EXPECT_EQ(end.value_or(machine::EtcdEnd()).cause, machine::EndCause::kSetBack);
+  EXPECT_EQ(end.value_or(machine::EtcdEnd()).cause, machine::EndCause::kRolledBack);
 }
 
 }  // namespace

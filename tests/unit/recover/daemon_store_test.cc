@@ -29,7 +29,7 @@ TEST(SidecarListings, KeepWhatOnlyOneSidecarKnows) {
   witness.loss.emplace();
   witness.lineage = backup::Lineage({{.cluster_id = 2, .from = 1, .plan_id = ""}});
   StoreListing unreachable;
-  unreachable.empty_stores.push_back({"", Status(Code::kUnavailable, "down")});
+  unreachable.unusable_stores.push_back({"", Status(Code::kUnavailable, "down")});
 
   ClusterSurvey survey;
   AddListings({{"a", SidecarListing(9, Seconds(20))},
@@ -40,7 +40,7 @@ TEST(SidecarListings, KeepWhatOnlyOneSidecarKnows) {
   EXPECT_TRUE(survey.loss.has_value());
   EXPECT_EQ(survey.states.front().daemon, "b");
   EXPECT_TRUE(survey.lineage.AreRelated(1, 2));
-  EXPECT_EQ(survey.empty_stores.size(), 2U);
+  EXPECT_EQ(survey.unusable_stores.size(), 2U);
 }
 
 }  // namespace

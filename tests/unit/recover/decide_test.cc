@@ -4,9 +4,9 @@
 
 #include "exporter/base/process.h"
 #include "exporter/base/text.h"
+#include "exporter/recover/direct_store.h"
 #include "exporter/recover/distribution_steps.h"
-#include "exporter/recover/progress_of_restore.h"
-#include "exporter/recover/stored.h"
+#include "exporter/recover/restore_progress.h"
 #include "exporter/remote/connection.h"
 #include "tests/unit/recover/world.h"
 #include "tests/unit/support/golden_text.h"
@@ -43,7 +43,7 @@ class DecideTest : public ::testing::Test {
   }
   const Decision& decision() const { return outcome_.decision; }
   bool Refuses(const std::string& words) const {
-    return std::ranges::any_of(outcome_.proposal.obstacles, [&](const Status& each) {
+    return std::ranges::any_of(outcome_.proposal.blockers, [&](const Status& each) {
       return each.message().find(words) != std::string::npos;
     });
   }
@@ -139,7 +139,7 @@ TEST_F(DecideTest, ARolledBackClusterIsNeitherHealthyNorRestoredAutomatically) {
   EXPECT_EQ(Choose(), "none");
   ExpectScreen("rolled-back");
   EXPECT_EQ(Choose({.from_member = "a"}), "none");
-  EXPECT_TRUE(outcome_.proposal.obstacles.empty());
+  EXPECT_TRUE(outcome_.proposal.blockers.empty());
   EXPECT_TRUE(Discards("the archive", 40));
   ExpectScreen("rollback-accepted");
 }
@@ -179,8 +179,8 @@ TEST_F(DecideTest, APlanWarnsOfAGoneQuorumAndClaimsNothingAboutUnseenData) {
 
 TEST_F(DecideTest, ACauseOutsideOfTheDataChangesNothing) {
   ClusterSurvey& facts = Survey();
-  facts.members[0].view.obstacles =
-      facts.members[1].view.obstacles = {Refusal("the certificate has expired")};
+  facts.members[0].view.blockers =
+      facts.members[1].view.blockers = {Refusal("the certificate has expired")};
   EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("expired"));
 }
@@ -271,7 +271,7 @@ TEST_F(DecideTest, AStartThatHasFailedIsNotProposedAgain) {
   EXPECT_TRUE(Refuses("cannot listen"));
   host_facts.end = {machine::EndCause::kFlagUnknown, "-enable-v2"};
   EXPECT_EQ(Choose(), "start") << "the operator may have removed the flag";
-  host_facts.end = {machine::EndCause::kSetBack, "tocommit"};
+  host_facts.end = {machine::EndCause::kRolledBack, "tocommit"};
   EXPECT_EQ(Choose(), "replace");
 }
 
@@ -384,10 +384,10 @@ TEST_F(DecideTest, ALearnerIsNotAPartOfTheQuorum) {
 TEST_F(DecideTest, AMemberThatCouldNotRestartIsABlocker) {
   SetWorking({0, 1, 2});
   EXPECT_EQ(Choose(), "none");
-  EXPECT_TRUE(outcome_.proposal.obstacles.empty());
+  EXPECT_TRUE(outcome_.proposal.blockers.empty());
   EXPECT_TRUE(outcome_.proposal.findings.empty());
   EXPECT_TRUE(outcome_.proposal.losses.empty());
-  Survey().members[1].view.obstacles = {Refusal("the certificate has expired")};
+  Survey().members[1].view.blockers = {Refusal("the certificate has expired")};
   EXPECT_EQ(Choose(), "none");
   EXPECT_TRUE(Refuses("expired"));
 }

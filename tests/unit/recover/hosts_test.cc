@@ -113,7 +113,7 @@ TEST_F(HostsTest, NothingIsRestoredIntoAnEtcdWithAPortConflict) {
   for (ModelMember& member : world_.members) member.works = true;
   ClusterSurvey survey = Observe(world_);
   survey.members[0].host_facts.value().port_conflict = Refusal("conflict");
-  EXPECT_EQ(Decide(survey, {}).obstacles.size(), 1U);
+  EXPECT_EQ(Decide(survey, {}).blockers.size(), 1U);
   EXPECT_EQ(Decide(survey, {.has_restore_source = true}).strategy, Strategy::kNone);
 }
 
@@ -123,7 +123,7 @@ TEST_F(HostsTest, ARestartLoopFailsTheCommandButDoesNotBlockTheRepair) {
   const Outcome outcome = Recover(world_, survey);
   EXPECT_EQ(outcome.decision.to_start, (Indexes{0, 1, 2}));
   EXPECT_TRUE(outcome.proposal.changes());
-  EXPECT_EQ(outcome.proposal.obstacles.size(), 1U);
+  EXPECT_EQ(outcome.proposal.blockers.size(), 1U);
 }
 
 }  // namespace

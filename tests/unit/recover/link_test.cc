@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "exporter/recover/link_ends.h"
+#include "exporter/recover/link_adapters.h"
 
 namespace warden::remote {
 namespace {

@@ -197,7 +197,7 @@ std::string MakeUnreadable(std::uint32_t number, ClusterSurvey& survey) {
   const std::size_t kind = number % 5;
   if (kind == 4 && !survey.states.empty()) {
     survey.states.pop_back();
-    survey.empty_stores.push_back({"far", Refusal("no answer")});
+    survey.unusable_stores.push_back({"far", Refusal("no answer")});
     return "far";
   }
   MemberFacts& member = survey.members[number / 5 % survey.members.size()];
@@ -249,7 +249,7 @@ bool ReportsUncertainty(const Outcome& outcome, const std::string& name) {
     const Condition condition = outcome.decision.members[i].condition;
     if (condition == Condition::kNotMember) return true;
     const bool is_unreadable = condition == Condition::kUnknown && member.host_facts;
-    if (is_unreadable && !outcome.proposal.obstacles.empty()) return true;
+    if (is_unreadable && !outcome.proposal.blockers.empty()) return true;
   }
   return false;
 }
@@ -260,7 +260,7 @@ std::string FindHiddenUncertainty(std::uint32_t number, const World& world, cons
   const std::string name = MakeUnreadable(number, survey);
   const Outcome after = Recover(world, std::move(survey));
   if (!after.proposal.changes() || ReportsUncertainty(after, name)) return "";
-  bool is_riskier = !before.proposal.changes() && !before.proposal.obstacles.empty();
+  bool is_riskier = !before.proposal.changes() && !before.proposal.blockers.empty();
   for (std::size_t i = 0; i < world.members.size(); ++i) {
     is_riskier = is_riskier || (NamesInLoss(before, NameAt(i)) && !NamesInLoss(after, NameAt(i)));
   }
@@ -281,8 +281,8 @@ std::string Simulate(std::uint32_t number, std::set<Strategy>& strategies) {
       return "writes of " + fault + " are lost silently\n" + Show(world, proposal);
     if (step == 0) fault = FindHiddenUncertainty(number, world, outcome);
     if (!fault.empty()) return Show(world, proposal) + "\n" + fault;
-    if (proposal.obstacles.empty()) return "";
-    if (step == kStepsMax || !FollowAdvice(proposal.obstacles.front().message(), world, options)) {
+    if (proposal.blockers.empty()) return "";
+    if (step == kStepsMax || !FollowAdvice(proposal.blockers.front().message(), world, options)) {
       return "the refusal leads nowhere\n" + Show(world, proposal);
     }
   }
@@ -384,7 +384,7 @@ TEST(Model, AllCommandsAgreeOnHealthAndOnTheNewestData) {
     EXPECT_EQ(std::ranges::any_of(survey.members, &MemberFacts::is_split), world.is_split);
     if (world.is_split) {
       EXPECT_FALSE(outcome.proposal.changes());
-      EXPECT_FALSE(outcome.proposal.obstacles.empty());
+      EXPECT_FALSE(outcome.proposal.blockers.empty());
       EXPECT_EQ(JudgeForReplace(polled, polled.members.front()), upkeep::Fault::kUnknown);
       continue;
     }

@@ -4,8 +4,8 @@
 #include "exporter/base/resolver.h"
 #include "exporter/base/wording.h"
 #include "exporter/recover/distribution_steps.h"
-#include "exporter/recover/look.h"
-#include "exporter/recover/rehearsal.h"
+#include "exporter/recover/dry_run.h"
+#include "exporter/recover/inspection.h"
 #include "tests/unit/recover/world.h"
 #include "tests/unit/support/golden_text.h"
 
@@ -85,7 +85,7 @@ TEST_F(ProposalTest, AnOnlyMemberWithANewAddressNeedsOnlyAnUpdate) {
   world_.members[0].is_moved = true;
   EXPECT_TRUE(Says(Observe(world_), "member update a --peer-urls http://new-a"));
   EXPECT_FALSE(outcome_.proposal.changes());
-  EXPECT_TRUE(outcome_.proposal.obstacles.empty());
+  EXPECT_TRUE(outcome_.proposal.blockers.empty());
 }
 
 TEST_F(ProposalTest, AMajorityWithNewAddressesIsOfferedARebuildFromTheNewestLog) {
@@ -211,7 +211,7 @@ TEST_F(ProposalTest, ALossBeforeTheFirstBackupIsABlocker) {
   ClusterSurvey survey = Observe(world_);
   survey.loss = diagnosis::FindLoss({kCluster, 50}, {kCluster, 11});
   EXPECT_TRUE(Says(survey, "etcd-warden backup adopt"));
-  EXPECT_EQ(outcome_.proposal.obstacles.size(), 1U);
+  EXPECT_EQ(outcome_.proposal.blockers.size(), 1U);
 }
 
 TEST_F(ProposalTest, RevisionsThatARestoreMayHaveSkippedAreNotCounted) {

@@ -77,7 +77,7 @@ TEST_F(SalvageChoiceTest, AWalThatEndsWithTheArchiveIsNoLoss) {
 
 TEST_F(SalvageChoiceTest, PartialDataNeedsTheFlagAndYieldsToVerifiedData) {
   EXPECT_EQ(Choose({.from_member = "a"}), "none");
-  EXPECT_TRUE(outcome_.proposal.obstacles.at(0).Is(salvage::kNoBase));
+  EXPECT_TRUE(outcome_.proposal.blockers.at(0).Is(salvage::kNoBase));
   EXPECT_EQ(Choose({.allows_partial = true}), "rebuild");
   EXPECT_TRUE(Losses().at(0).is_certain);
   EXPECT_TRUE(LeavesDataBehind(outcome_.survey, outcome_.decision));
@@ -94,7 +94,7 @@ TEST_F(SalvageChoiceTest, WithoutAWalTheRemedyIsASnapshotOrAFreshStart) {
   HostFacts& host_facts = survey.members[0].host_facts.value();
   host_facts.data_dir = "/data";
   host_facts.data = {.state = DataState::kLost, .age = Seconds(1)};
-  const std::string refusal = Recover(world_, survey).proposal.obstacles.at(0).message();
+  const std::string refusal = Recover(world_, survey).proposal.blockers.at(0).message();
   EXPECT_EQ(refusal.find("--base"), std::string::npos);
   EXPECT_NE(refusal.find("/data/member"), std::string::npos);
 }
@@ -107,7 +107,7 @@ TEST_F(SalvageChoiceTest, NoMemberIsReplacedWhileTheOthersDisagree) {
   survey.hashes->is_disputed = true;
   const Proposal proposal = Recover(world_, survey).proposal;
   EXPECT_FALSE(proposal.changes());
-  EXPECT_FALSE(proposal.obstacles.empty());
+  EXPECT_FALSE(proposal.blockers.empty());
 }
 
 TEST(LaterWriteCounter, IsExactForDistinctValuesAndNeverTooLowForRepeatedOnes) {

@@ -3,8 +3,8 @@
 
 #include "exporter/backup/changes.h"
 #include "exporter/datadir/data_directory.h"
-#include "exporter/recover/look.h"
-#include "exporter/recover/stored.h"
+#include "exporter/recover/direct_store.h"
+#include "exporter/recover/inspection.h"
 #include "exporter/upkeep/membership.h"
 #include "tests/unit/backup/backups.h"
 #include "tests/unit/recover/world.h"
@@ -30,7 +30,7 @@ class UnreadableHost : public ::testing::Test {
     testing::BoltBuckets buckets = testing::EtcdBuckets();
     buckets["members"].values.clear();
     Put(datadir::DatabaseIn(etcd_.data_dir), testing::BoltFile(buckets).bytes());
-    Put(LogDirectoryOf(etcd_) / datadir::kWalFileName,
+    Put(WalDirectoryOf(etcd_) / datadir::kWalFileName,
         datadir::WalBytes(cluster, cluster.members.front(), datadir::Target::k34));
   }
   void Put(const Files::Path& path, const std::string& text) {
@@ -147,8 +147,7 @@ TEST(FailedRpc, NeverImprovesThePlan) {
       EXPECT_EQ(after.strategy, before.strategy) << TextOf(after);
       const bool is_unverified =
           diagnosis::Diagnose({.view = view}).voters_working < (third.works ? 3 : 2);
-      EXPECT_EQ(after.obstacles.empty(), before.obstacles.empty() && !is_unverified)
-          << TextOf(after);
+      EXPECT_EQ(after.blockers.empty(), before.blockers.empty() && !is_unverified) << TextOf(after);
     });
   }
 }

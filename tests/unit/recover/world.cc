@@ -1,7 +1,7 @@
 #include "tests/unit/recover/world.h"
 #include "exporter/base/text.h"
 #include "exporter/etcd/membership.h"
-#include "exporter/recover/look.h"
+#include "exporter/recover/inspection.h"
 #include "exporter/salvage/salvage.h"
 #include "tests/unit/support/view_builder.h"
 
@@ -193,7 +193,7 @@ ClusterSurvey Observe(const World& world, const etcd::ClusterView& view) {
 
 std::string TextOf(const Proposal& proposal) {
   std::vector<std::string> lines = Describe(proposal, FormatInvocation);
-  for (const Status& each : proposal.obstacles) lines.push_back("FAULT  " + each.message());
+  for (const Status& each : proposal.blockers) lines.push_back("FAULT  " + each.message());
   return Join(lines, "\n");
 }
 

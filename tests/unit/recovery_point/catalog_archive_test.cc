@@ -13,12 +13,13 @@
 #include "exporter/offsite/offload.h"
 #include "exporter/offsite/relocate.h"
 #include "tests/unit/archive/recorded.h"
-#include "tests/unit/recovery_point/catalogue.h"
+#include "tests/unit/recovery_point/backup_directory_fixture.h"
 
 namespace warden::recovery_point {
 namespace {
 
-class SeededArchiveCatalogTest : public CatalogueTest, public ::testing::WithParamInterface<int> {
+class SeededArchiveCatalogTest : public BackupDirectoryFixture,
+                                 public ::testing::WithParamInterface<int> {
  protected:
   using Values = std::map<std::string, std::string>;
   enum Place { kLocal, kBoth, kFar, kNowhere, kOffloaded };

@@ -13,14 +13,14 @@
 #include "exporter/offsite/offload.h"
 #include "exporter/recovery_point/verify.h"
 #include "tests/unit/archive/recorded.h"
-#include "tests/unit/recovery_point/catalogue.h"
+#include "tests/unit/recovery_point/backup_directory_fixture.h"
 #include "tests/unit/support/has_parts.h"
 
 namespace warden::recovery_point {
 namespace {
 
 // Days of backups, and two destinations. The archive is configured, but has expired for these days.
-class CatalogTest : public CatalogueTest {
+class CatalogTest : public BackupDirectoryFixture {
  protected:
   enum Place { kLocal, kBoth, kOffloaded, kFar, kOther, kNowhere, kPlaces };
   struct State {

@@ -23,7 +23,7 @@ std::string Remark(std::uint64_t chosen, Seconds end_of_original) {
   chains[1].cluster_id = kRestored;
   chains[1].began_at = kStart + Seconds(100);
   chains[1].covered = kStart + Seconds(110);
-  const Findings risks = RemarkOnOtherClusters(chosen, records, {}, chains);
+  const Findings risks = ListOtherClusterRisks(chosen, records, {}, chains);
   return risks.empty() ? "" : risks.front().found;
 }
 

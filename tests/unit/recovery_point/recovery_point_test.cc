@@ -6,13 +6,13 @@
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/verify.h"
 #include "tests/unit/archive/recorded.h"
-#include "tests/unit/recovery_point/catalogue.h"
+#include "tests/unit/recovery_point/backup_directory_fixture.h"
 #include "tests/unit/support/has_parts.h"
 
 namespace warden::recovery_point {
 namespace {
 
-class OpenTest : public CatalogueTest {
+class OpenTest : public BackupDirectoryFixture {
  protected:
   Result<RecoveryPoint> OpenInCluster(Request request) {
     request.cluster = &cluster_;
@@ -28,7 +28,7 @@ TEST_F(OpenTest, FindsABackupByItsIdByLatestAndByItsFile) {
   const auto file = Open({.source = PathOf(older).string()}, Recovery());
   ASSERT_TRUE(file.ok()) << file.status().message();
   EXPECT_EQ(file->location.manifest->id, older.id);
-  EXPECT_EQ(file->location.catalogue, source_.directory);
+  EXPECT_EQ(file->location.backup_dir, source_.directory);
   EXPECT_FALSE(file->location.is_backup);
 }
 

@@ -7,13 +7,13 @@
 
 #include "exporter/backup/quarantine.h"
 #include "exporter/recovery_point/verify_destination.h"
-#include "tests/unit/recovery_point/catalogue.h"
+#include "tests/unit/recovery_point/backup_directory_fixture.h"
 #include "tests/unit/support/has_parts.h"
 
 namespace warden::recovery_point {
 namespace {
 
-class VerifyTest : public CatalogueTest {
+class VerifyTest : public BackupDirectoryFixture {
  protected:
   bool IsOk(const std::vector<std::string>& names) {
     config::BackupConfig config;

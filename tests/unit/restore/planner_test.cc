@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "exporter/restore/check/reference.h"
-#include "tests/unit/recovery_point/catalogue.h"
+#include "tests/unit/recovery_point/backup_directory_fixture.h"
 #include "tests/unit/support/has_parts.h"
 #include "tests/unit/support/no_resolver.h"
 #include "tests/unit/support/tcp_port.h"
@@ -12,7 +12,7 @@
 namespace warden::restore {
 namespace {
 
-class PlannerTest : public recovery_point::CatalogueTest {
+class PlannerTest : public recovery_point::BackupDirectoryFixture {
  protected:
   Result<Plan> PlanFrom(const std::string& source, const std::string& destination = "",
                         const recovery_point::RecoveryTarget& target = {}) {

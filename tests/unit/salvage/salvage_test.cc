@@ -22,7 +22,7 @@ class SalvageTest : public ::testing::Test {
     // This etcd exits instead of replaying. No real one of its version is in PATH.
     const Files::Path etcd = dir.Write("etcd", "#!/bin/sh\necho 'etcd Version: 3.8.0'\n");
     std::filesystem::permissions(etcd, std::filesystem::perms::owner_all);
-    request.etcd_programs = [etcd] { return std::vector{etcd}; };
+    request.etcd_binaries = [etcd] { return std::vector{etcd}; };
   }
 
   static SimulatedMember OldMember(std::uint32_t seed) {
@@ -357,7 +357,7 @@ TEST_F(SalvageTest, WithoutEtcdTheBaseIsWrittenAndTheRestCountsAsLost) {
   member.Save(database);
   member.Work(4);
   StoreWal(member.wal.bytes());
-  request.etcd_programs = {};
+  request.etcd_binaries = {};
   const Result<Report> report = Salvage(request, dir / "out.db", {});
   ASSERT_TRUE(report.ok()) << report.status().message();
   EXPECT_TRUE(report->not_replayed.Is(kNoEtcd));

@@ -96,8 +96,8 @@ class ChooseTargetTest : public ::testing::Test {
     flags.has_endpoints = Has(kEndpointsFlag) || Has(kEndpointsVariable);
     if (flags.has_tls) flags.etcdctl = ClusterAt("https://127.0.0.1:2379");
     if (flags.has_endpoints) flags.etcdctl = ClusterAt("http://given:2379");
-    if (Has(kTlsFlag)) flags.typed = "--cacert";
-    if (Has(kEndpointsFlag)) flags.typed = "--endpoints";
+    if (Has(kTlsFlag)) flags.explicit_flag = "--cacert";
+    if (Has(kEndpointsFlag)) flags.explicit_flag = "--endpoints";
     if (Has(kUserVariable)) flags.user = config::AuthConfig{"alice", Secret::Literal("x")};
     if (Has(kConfigFlag)) flags.config_file = "flag.yaml";
     if (Has(kClusterFlag)) flags.cluster = "prod";

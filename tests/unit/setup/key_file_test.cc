@@ -129,7 +129,7 @@ TEST_F(KeyFileTest, AppliesStorageSettingsOnlyToTheirBucket) {
 TEST_F(KeyFileTest, WarnsIfItsSettingsAreForAnotherBucket) {
   PosixFiles files;
   int warnings = 0;
-  DestinationOptions options{.place = "s3://moved/prod",
+  DestinationOptions options{.location = "s3://moved/prod",
                              .key_file = dir.Write("key", Text()),
                              .warn = [&](const std::string&) { ++warnings; }};
   ASSERT_TRUE(ReadKeyFileStorage(files, dir.path(), options).ok());

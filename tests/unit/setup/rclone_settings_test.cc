@@ -162,7 +162,7 @@ TEST_F(StorageAccessTest, AsksToKeepTheRcloneConfigOfANamedRemote) {
 TEST_F(StorageAccessTest, RejectsALinkIntoTheBackupDirectory) {
   std::filesystem::create_directory(dir / "backups");
   std::filesystem::create_symlink(dir / "backups", dir / "link");
-  const Installation plan{.catalogue = dir / "backups", .remote = dir / "link"};
+  const Installation plan{.backup_directory = dir / "backups", .remote = dir / "link"};
   EXPECT_EQ(CheckDestinationOwner(files, {}, plan, {}).code(), Code::kInvalidArgument);
 }
 

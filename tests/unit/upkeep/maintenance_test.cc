@@ -176,7 +176,7 @@ TEST_F(Maintenance, NeedsABackupAGoodClockAndThreeVoters) {
   EXPECT_TRUE(Start(1).Is(kClockDiffers));
   for (const int voters : {1, 2}) {
     cluster.SetView(testing::MakeView(voters));
-    EXPECT_TRUE(Start(1).Is(kMeansDowntime));
+    EXPECT_TRUE(Start(1).Is(kWouldCauseDowntime));
   }
   EXPECT_FALSE(store.stored.window);
 }
@@ -186,8 +186,8 @@ TEST_F(Maintenance, StopsOtherCommandsFromRelyingOnTheMember) {
   Look state{.view = testing::MakeView(4), .members = testing::MakeList(4)};
   state.view.maintenance = store.stored.window;
   for (const auto& blockers : {FindObstacles(state.view, state.members, testing::kMemberIds[3]),
-                               FindObstaclesToRemove(state, testing::MakeMember(3)),
-                               FindObstaclesToLead(state, testing::MakeMember(2))}) {
+                               FindBlockersToRemove(state, testing::MakeMember(3)),
+                               FindBlockersToLead(state, testing::MakeMember(2))}) {
     ASSERT_EQ(blockers.size(), 1U);
     EXPECT_EQ(blockers[0].check, kMaintenanceCheck);
   }

@@ -39,7 +39,7 @@ TEST(MemberChange, RemovesAMemberOnlyIfTheClusterStaysAsSafe) {
   EXPECT_TRUE(IsRefused(remove, MakeClusterState(3), "--ignore tolerance"));
   EXPECT_TRUE(PlanChange({ChangeKind::kRemove, "m3", {}, {"tolerance"}}, MakeClusterState(3)).ok());
   const Look degraded = MakeClusterState(3, {2});
-  const auto blockers = FindObstaclesToRemove(degraded, testing::MakeMember(3));
+  const auto blockers = FindBlockersToRemove(degraded, testing::MakeMember(3));
   ASSERT_EQ(blockers.size(), 1U);
   EXPECT_EQ(blockers[0].check, kQuorumCheck);
   EXPECT_TRUE(
@@ -50,7 +50,7 @@ TEST(MemberChange, RemovesAMemberOnlyIfTheClusterStaysAsSafe) {
 TEST(MemberChange, DoesNotTreatAnUncheckedMemberAsDead) {
   Look state = MakeClusterState(3);
   testing::FailStatus(state.view.endpoints.at(2), etcd::Reason::kCanceled);
-  const auto blockers = FindObstaclesToRemove(state, testing::MakeMember(3));
+  const auto blockers = FindBlockersToRemove(state, testing::MakeMember(3));
   ASSERT_FALSE(blockers.empty());
   EXPECT_EQ(blockers.back().check, kToleranceCheck);
   EXPECT_FALSE(PlanChange({ChangeKind::kRemove, "m3"}, state).ok());

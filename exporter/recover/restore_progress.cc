@@ -1,4 +1,4 @@
-#include "exporter/recover/progress_of_restore.h"
+#include "exporter/recover/restore_progress.h"
 
 #include <algorithm>
 #include <map>

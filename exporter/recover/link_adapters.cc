@@ -1,4 +1,4 @@
-#include "exporter/recover/link_ends.h"
+#include "exporter/recover/link_adapters.h"
 
 namespace warden::recover {
 namespace {

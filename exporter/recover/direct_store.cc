@@ -1,4 +1,4 @@
-#include "exporter/recover/stored.h"
+#include "exporter/recover/direct_store.h"
 
 #include <fmt/core.h>
 
@@ -168,9 +168,9 @@ Status DirectBackupStore::ListStore(const std::string& destination, bool has_oth
     WARDEN_ASSIGN_OR_RETURN(store.scratch,
                             TemporaryDirectory::Create(env_.files, ScratchDirectory()));
     access.scratch = store.scratch->path();
-    access.reads_catalogue = false;
+    access.reads_backup_dir = false;
     access.search = offsite::CopySearch();
-    if (has_other_place) access.answer_time = kDestinationResponseTimeout;
+    if (has_other_place) access.response_timeout = kDestinationResponseTimeout;
   }
   WARDEN_ASSIGN_OR_RETURN(store.archive, recovery_point::ArchivedStates::Open(access, env_));
   // The other backups stay usable, but the plan must say that it may miss the newest.
@@ -181,7 +181,7 @@ Status DirectBackupStore::ListStore(const std::string& destination, bool has_oth
   std::vector<BackupState> found = ListHistories(destination, *store.archive, *backups);
   const std::vector<std::string>& complaints = store.archive->complaints();
   if (found.empty() && !complaints.empty()) return Status(Code::kDataLoss, complaints.front());
-  if (found.empty() && newest.ok()) survey.empty_stores.push_back({destination});
+  if (found.empty() && newest.ok()) survey.unusable_stores.push_back({destination});
   std::ranges::move(found, std::back_inserter(survey.states));
   return newest;
 }
@@ -197,7 +197,7 @@ void DirectBackupStore::List(ClusterSurvey& survey) {
     const Status listed =
         ListStore(place, !survey.states.empty() || &place != &places.back(), survey);
     if (listed.ok()) continue;
-    survey.empty_stores.push_back({place, listed.WithCause(ToSingleLine(listed.cause()))});
+    survey.unusable_stores.push_back({place, listed.WithCause(ToSingleLine(listed.cause()))});
   }
   if (!options_.destination_arguments.empty()) return AddNewerStatesOfHost(survey);
   const Files::Path& backup_dir = options_.cluster.backup->directory;
@@ -206,7 +206,7 @@ void DirectBackupStore::List(ClusterSurvey& survey) {
   // Without the record, the operator must choose between the clusters.
   const Result<backup::Lineage> lineage = backup::Lineage::Load(env_.files, backup_dir);
   if (lineage.ok()) survey.lineage = *lineage;
-  if (!lineage.ok()) survey.empty_stores.push_back({"", lineage.error()});
+  if (!lineage.ok()) survey.unusable_stores.push_back({"", lineage.error()});
   // DropObsoleteStates needs the recorded loss before the members are known.
   const auto record =
       backup::LoadLossRecord(env_.files, backup_dir).IgnoreError("AddLoss reports it");
@@ -229,7 +229,7 @@ void DirectBackupStore::AddNewerStatesOfHost(ClusterSurvey& survey) {
   found.now = env_.clock.Now();
   store->List(found);
   DropObsoleteStates(found, {});
-  for (const UnusableStore& each : found.empty_stores) {
+  for (const UnusableStore& each : found.unusable_stores) {
     if (each.failure.ok()) continue;
     env_.progress.Note(fmt::format("warning: {} may have newer backups: {}",
                                    backup.directory.string(), each.failure.message()));
@@ -309,7 +309,7 @@ void DirectBackupStore::AddLoss(ClusterSurvey& survey, WallTime surveyed_at) con
   }
   const auto loss = backup::FindOpenLoss(env_.files, options_.cluster.backup->directory, now);
   if (loss.ok()) survey.loss = *loss;
-  if (!loss.ok()) survey.empty_stores.push_back({"", loss.error()});
+  if (!loss.ok()) survey.unusable_stores.push_back({"", loss.error()});
 }
 
 DirectBackupStore::Source& DirectBackupStore::SourceOf(const BackupState& state) {

@@ -1,4 +1,4 @@
-#include "exporter/recover/situation.h"
+#include "exporter/recover/cluster_survey.h"
 
 #include <algorithm>
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "exporter/recover/agent_pool.h"
 #include "exporter/recover/decide.h"
-#include "exporter/recover/fleet.h"
 #include "exporter/recover/proposal.h"
 
 namespace warden::recover {

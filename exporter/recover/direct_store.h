@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "exporter/recover/backup_store.h"
+#include "exporter/recover/cluster_survey.h"
 #include "exporter/recover/options.h"
-#include "exporter/recover/situation.h"
 #include "exporter/recovery_point/archived.h"
 
 namespace warden::recover {

@@ -1,4 +1,4 @@
-#include "exporter/recover/rehearsal.h"
+#include "exporter/recover/dry_run.h"
 
 #include <fmt/core.h>
 
@@ -125,7 +125,7 @@ void AddReadiness(const ClusterSurvey& survey, const Indexes& members, Proposal&
       faults.insert(faults.end(), more.begin(), more.end());
       for (const Status& fault : faults) {
         if (!reported.insert(fault.message()).second) continue;
-        proposal.obstacles.push_back(fault.WithContext(member.Label()));
+        proposal.blockers.push_back(fault.WithContext(member.Label()));
       }
       (faults.empty() ? passed : failed).emplace_back(method);
     };
@@ -137,7 +137,7 @@ void AddReadiness(const ClusterSurvey& survey, const Indexes& members, Proposal&
     proposal.readiness.push_back({fmt::format("{}: {}", member.Label(), result), failed.empty()});
   }
   std::ranges::sort(proposal.readiness, {}, &ReadinessLine::text);
-  if (!proposal.obstacles.empty())
+  if (!proposal.blockers.empty())
     proposal.action = "The cluster is healthy, but a recovery would fail.";
 }
 

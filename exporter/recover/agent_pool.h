@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "exporter/base/wait_notice.h"
+#include "exporter/recover/cluster_survey.h"
 #include "exporter/recover/options.h"
 #include "exporter/recover/request.h"
-#include "exporter/recover/situation.h"
 #include "exporter/remote/connection.h"
 
 namespace warden::recover {
@@ -102,7 +102,7 @@ class AgentPool {
   const Options& options_;
   const std::string version_;
   const Env env_;
-  remote::OwnProgram binary_;
+  remote::OwnBinary binary_;
   Credentials credentials_;
   ClusterSurvey survey_;
   std::vector<std::unique_ptr<remote::Connection>> connections_;

@@ -1,4 +1,4 @@
-#include "exporter/setup/first_look.h"
+#include "exporter/setup/init_cluster.h"
 
 #include <algorithm>
 #include <utility>
@@ -39,8 +39,8 @@ Status UseAllMembers(config::ClusterConfig& cluster, const Env& env) {
 
 }  // namespace
 
-Status LookAtCluster(config::ClusterConfig cluster, bool is_named, InitOptions& options,
-                     const Env& env) {
+Status QueryInitCluster(config::ClusterConfig cluster, bool is_named, InitOptions& options,
+                        const Env& env) {
   // On a new host, only the destination knows where the cluster is.
   if (options.saved && !is_named) {
     config::ClusterConfig saved = ClusterOf(*options.saved);

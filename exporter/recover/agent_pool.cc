@@ -1,4 +1,4 @@
-#include "exporter/recover/fleet.h"
+#include "exporter/recover/agent_pool.h"
 
 #include <fmt/core.h>
 
@@ -9,7 +9,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/recover/daemon_store.h"
-#include "exporter/recover/link_ends.h"
+#include "exporter/recover/link_adapters.h"
 #include "exporter/upkeep/guard.h"
 
 namespace warden::recover {
@@ -19,7 +19,7 @@ Result<std::unique_ptr<AgentPool>> AgentPool::Create(const Options& options, std
   auto agents = std::make_unique<AgentPool>(options, std::move(version), env);
   agents->survey_.has_workload = options.workload != nullptr;
   if (!options.workload) {
-    WARDEN_ASSIGN_OR_RETURN(agents->binary_, remote::OwnProgram::Read(env.files));
+    WARDEN_ASSIGN_OR_RETURN(agents->binary_, remote::OwnBinary::Read(env.files));
   }
   // Each host finds its own certificates unless the operator has specified some.
   etcd::ClusterOptions access = etcd::OptionsOf(options.cluster);

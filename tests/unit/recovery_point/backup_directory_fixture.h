@@ -12,9 +12,9 @@
 
 namespace warden::recovery_point {
 
-class CatalogueTest : public offsite::CopiesTest {
+class BackupDirectoryFixture : public offsite::CopiesTest {
  protected:
-  CatalogueTest() {
+  BackupDirectoryFixture() {
     cluster_.name = source_.cluster;
     cluster_.backup.emplace().directory = source_.directory;
     Configure(true);

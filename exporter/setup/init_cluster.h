@@ -10,7 +10,7 @@ namespace warden::setup {
 // Sets `options.cluster` and `options.cluster_id`. The endpoints saved at the destination take
 // precedence, unless `is_named` says that the operator specified `cluster`. Fails if no member
 // returns the member list.
-Status LookAtCluster(config::ClusterConfig cluster, bool is_named, InitOptions& options,
-                     const Env& env);
+Status QueryInitCluster(config::ClusterConfig cluster, bool is_named, InitOptions& options,
+                        const Env& env);
 
 }  // namespace warden::setup

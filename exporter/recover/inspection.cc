@@ -1,4 +1,4 @@
-#include "exporter/recover/look.h"
+#include "exporter/recover/inspection.h"
 
 #include <algorithm>
 
@@ -220,7 +220,7 @@ HostFacts InspectHost(const machine::InstalledEtcd& etcd, const etcd::ClusterOpt
   };
   const Result<std::string> mount = FindMissingMount(files, etcd);
   facts.missing_mount = or_unchecked("mounts", mount);
-  if (const auto version = machine::FindProgramVersion(etcd, env); version.ok()) {
+  if (const auto version = machine::FindBinaryVersion(etcd, env); version.ok()) {
     facts.version = *version;
   }
   if (const auto free = files.FreeBytes(machine::NearestDirectory(files, etcd.data_dir));
@@ -301,7 +301,7 @@ void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members, co
     }
     if (each.severity == Severity::kError ||
         (each.severity == Severity::kWarning && each.subject == machine::kForceNewClusterCheck)) {
-      view.obstacles.push_back(Refusal(each.found, each.advice));
+      view.blockers.push_back(Refusal(each.found, each.advice));
     }
   }
   const auto loop = machine::FindRestartLoop(env.files, etcd, env.clock.Now());
@@ -309,7 +309,7 @@ void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members, co
   // etcd preallocates its next WAL file when it starts.
   const Result<std::string> room =
       machine::CheckRoom(env.files, etcd.wal_dir.value_or(etcd.data_dir), datadir::kWalFileBytes);
-  if (room.status().code() == Code::kResourceExhausted) view.obstacles.push_back(room.error());
+  if (room.status().code() == Code::kResourceExhausted) view.blockers.push_back(room.error());
 }
 
 }  // namespace warden::recover

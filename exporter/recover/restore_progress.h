@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "exporter/recover/situation.h"
+#include "exporter/recover/cluster_survey.h"
 #include "exporter/restore/run/plan.h"
 
 namespace warden::recover {

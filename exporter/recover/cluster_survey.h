@@ -86,7 +86,7 @@ struct ClusterSurvey {
   std::optional<HashComparison> hashes = {};
   std::vector<BackupState> states = {};         // per store, the newest timeline first
   std::vector<BackupState> undone_states = {};  // of clusters whose restore was undone
-  std::vector<UnusableStore> empty_stores = {};
+  std::vector<UnusableStore> unusable_stores = {};
   backup::Lineage lineage = {};  // the restores recorded in the backup directory and journals
   std::optional<diagnosis::DataLoss> loss = {};  // as `status` reports it
   WallTime now{};
