@@ -7,7 +7,7 @@
 
 #include "exporter/datadir/data_directory.h"
 
-namespace warden::host_name {
+namespace warden::machine {
 namespace {
 
 constexpr std::uint16_t kDefaultClientPort = 2379;
@@ -113,4 +113,4 @@ std::vector<ClientAccess> FindClientAccess(Files& files,
   return found;
 }
 
-}  // namespace warden::host_name
+}  // namespace warden::machine
