@@ -87,8 +87,9 @@ Result<std::unique_ptr<Connection>> Connection::Start(std::vector<std::string> c
                                                       const OwnBinary& binary) {
   if (command.front() == "ssh" && !FindProgram("ssh")) {
     return Status(Code::kNotFound, "ssh is not in PATH",
-                  "install it. If the members are pods or containers, run `recover "
-                  "statefulset/NAME` where kubectl works, or `recover` on their host");
+                  "install ssh. If the members are pods or containers, run `recover "
+                  "statefulset/NAME` where kubectl works, or `recover` on their host",
+                  kSshMissing);
   }
   WARDEN_ASSIGN_OR_RETURN(auto process, Coprocess::Start(std::move(command)));
   auto connection = std::make_unique<Connection>(std::move(process), timeout);
@@ -108,7 +109,7 @@ Result<std::unique_ptr<Connection>> Connection::Open(const SshOptions& ssh, cons
   Result<std::unique_ptr<Connection>> as_operator = open(account->command);
   if (as_operator.ok() || as_operator.error().Is(kHostUnreachable)) return as_operator;
   Result<std::unique_ptr<Connection>> as_root = open({});
-  if (as_root.ok()) return as_root;
+  if (as_root.ok() || as_root.error().Is(kSshMissing)) return as_root;
   return as_root.error()
       .WithCode(Code::kUnavailable)
       .WithContext(

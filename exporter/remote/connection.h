@@ -18,6 +18,9 @@ namespace warden::remote {
 // The hidden command that serves the link.
 inline constexpr const char* kAgentCommand = "remote-agent";
 
+// This host has no ssh, so no other host can be reached.
+inline constexpr ErrorReason kSshMissing{"ssh_missing"};
+
 // The running binary, for copying to other hosts.
 struct OwnBinary {
   std::string path;

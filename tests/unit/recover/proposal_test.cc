@@ -6,6 +6,7 @@
 #include "exporter/recover/distribution_steps.h"
 #include "exporter/recover/dry_run.h"
 #include "exporter/recover/inspection.h"
+#include "exporter/remote/connection.h"
 #include "tests/unit/recover/world.h"
 #include "tests/unit/support/golden_text.h"
 
@@ -193,6 +194,18 @@ TEST_F(ProposalTest, NamesThatDoNotResolveAreNeitherAFirewallNorAnAccessProblem)
     each.failure = each.failure.WithReason(kHostLookupFailed);
   EXPECT_TRUE(Says(survey, "/etc/hosts"));
   EXPECT_FALSE(Says(survey, "SSH access"));
+}
+
+TEST_F(ProposalTest, AMissingSshIsReportedOnceAndBlamesNoHost) {
+  world_.members[1].damage = world_.members[2].damage = Damage::kOffline;
+  ClusterSurvey survey = Observe(world_);
+  for (MemberFacts& each : survey.members) {
+    if (!each.host_facts) each.failure = each.failure.WithReason(remote::kSshMissing);
+  }
+  EXPECT_TRUE(Says(survey, "--no-ssh"));
+  EXPECT_FALSE(Says(survey, "--gone"));
+  EXPECT_EQ(outcome_.proposal.blockers.size(), 1U);
+  EXPECT_FALSE(outcome_.proposal.changes());
 }
 
 TEST_F(ProposalTest, AFailedDryRunIsNotReportedAsReady) {
