@@ -122,10 +122,13 @@ class KeyPrinter {
   std::string_view separator_ = "\n";
 };
 
-// The name of a whole backup lacks its revision, which the manifest has.
+// The name of a whole backup lacks its revision, which the manifest has. A state from the archive
+// names its own revision, and its manifest is that of the base.
 std::string NameWithRevision(const history::State& state) {
-  const auto& manifest = state.point.location.manifest;
-  const bool is_whole = state.revision == std::numeric_limits<std::int64_t>::max();
+  const recovery_point::Location& location = state.point.location;
+  const auto& manifest = location.manifest;
+  const bool is_whole = state.revision == std::numeric_limits<std::int64_t>::max() &&
+                        !location.assembled && !location.base;
   if (!is_whole || !manifest || !manifest->revision) return state.Name();
   return "revision " + std::to_string(*manifest->revision) + " of " + state.Name();
 }
