@@ -318,6 +318,9 @@ Status Program::Complaint(const std::string& words) const {
   std::string complaint = words;
   if (!unknown.empty() && (is_group || words.find(unknown.front()) != std::string::npos)) {
     complaint = DescribeUnknown(unknown, is_group);
+    // On its own, the key or ID after `restore` would look like the name of a command.
+    if (is_group && chosen->get_name() == "restore" && !unknown.front().starts_with('-'))
+      complaint = "unknown command: restore " + unknown.front();
     if (chosen->get_name() == "fetch" && NamesOutputFile(unknown.front())) {
       return {Code::kInvalidArgument, complaint,
               "a backup is downloaded into the backup directory; `etcd-warden backup show "

@@ -50,7 +50,16 @@ constexpr auto kOtherCommands = std::to_array<OtherCommand>({
     {"hashkv", "use `etcd-warden endpoint hashkv`, or `etcd-warden snapshot status` for a file"},
     {"make-mirror", "use etcdctl; `etcd-warden keys restore --into-another-cluster` copies once"},
     {"downgrade", "use etcdctl, and run `etcd-warden backup take` first"},
-    {"alerts", "`etcd-warden status` shows the current problems; Prometheus raises their alerts"},
+    {"alert|alerts",
+     "`etcd-warden status` shows the current problems. Prometheus and Alertmanager send the "
+     "alerts; `etcd-warden help getting-started` has the steps to set them up and test them"},
+    {"notify|notifications|prometheus|alertmanager|webhook|alert test|alerts test|alerts setup",
+     "`etcd-warden doctor --verbose` prints the settings for Prometheus and Alertmanager. To test "
+     "them, run `amtool alert add EtcdWardenTest backup=true test=true etcd_cluster=NAME`, which "
+     "should notify you and trigger a backup"},
+    {"configure|config set|config edit|config reload|set|edit|retention set|schedule set",
+     "edit the configuration file, by default /etc/etcd-warden/etcd-warden.yaml. Then run "
+     "`sudo etcd-warden check-config && sudo systemctl reload etcd-warden`"},
     {"daemon", "`etcd-warden status` shows whether it is running, and `etcd-warden serve` runs it"},
     {"events|event|jobs|incidents|backup jobs|backup events|backup log|backup logs",
      "`etcd-warden status --verbose` lists the recent jobs and incidents"},
@@ -106,7 +115,7 @@ constexpr auto kCommandSynonyms = std::to_array<Synonym>({
     {"uncordon|maintenance off|maintenance disable", "maintenance end"},
     {"alarms", "alarm list"},
     {"endpoints", "endpoint status"},
-    {"diff|backup diff|backup compare", "snapshot diff BACKUP-ID latest"},
+    {"diff|backup diff|backup compare", "snapshot diff BACKUP-ID latest --keys"},
     {"changes|keys changes", "keys history --since 1h"},
     {"du|usage|prefixes|keys du|keys size|keys usage|keys count|keys stats", "keys top --space"},
     {"keys list|keys ls", "snapshot keys latest"},
@@ -202,6 +211,7 @@ std::string SuggestForWords(const CLI::App& root, const std::string& first,
                             const std::string& second) {
   if (const std::string meant = FindCommandSynonym(first + " " + second); !meant.empty())
     return FormatDidYouMean(meant);
+  if (std::string advice = AdviseOnTask(first + " " + second); !advice.empty()) return advice;
   // With kubectl, the verb comes first.
   const bool only_reads = IsAmong("get|list|ls|show|describe|view|print|check", first);
   const CLI::App* group = FindCommandGroup(root, second);

@@ -117,7 +117,7 @@ TEST(Program, SuggestsWhatWasMeant) {
       {{"member", "rm", "etcd-1"}, "`etcd-warden member remove`"},
       {{"restore", "latest"}, "`etcd-warden recover --from latest --dry-run`"},
       {{"offsite", "status"}, "`etcd-warden backup list --destination NAME`"},
-      {{"diff", "latest"}, "`etcd-warden snapshot diff BACKUP-ID latest`"},
+      {{"diff", "latest"}, "`etcd-warden snapshot diff BACKUP-ID latest --keys`"},
       {{"verify"}, "`etcd-warden backup verify`"},
       {{"get", "members"}, "`etcd-warden member list`"},
       {{"get", "backups"}, "`etcd-warden backup list`"},
@@ -138,9 +138,15 @@ TEST(Program, SuggestsWhatWasMeant) {
 
 TEST(Program, ExplainsTasksThatHaveNoCommand) {
   const std::pair<std::vector<std::string>, std::string> guesses[] = {
-      {{"jobs"}, "status --verbose"},           {{"get", "events"}, "status --verbose"},
-      {{"backup", "logs"}, "status --verbose"}, {{"backup", "schedule"}, "backup list"},
-      {{"compact"}, "--compact-after"},         {{"get", "/some/key"}, "etcdctl"},
+      {{"jobs"}, "status --verbose"},
+      {{"get", "events"}, "status --verbose"},
+      {{"backup", "logs"}, "status --verbose"},
+      {{"backup", "schedule"}, "backup list"},
+      {{"compact"}, "--compact-after"},
+      {{"get", "/some/key"}, "etcdctl"},
+      {{"config", "set", "x", "1"}, "reload"},
+      {{"alerts", "test"}, "amtool"},
+      {{"restore", "/k"}, "command: restore /k"},
   };
   for (const auto& [words, named] : guesses) {
     const Finished finished = RunWords(words);
