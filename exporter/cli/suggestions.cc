@@ -55,8 +55,8 @@ constexpr auto kOtherCommands = std::to_array<OtherCommand>({
      "alerts; `etcd-warden help getting-started` has the steps to set them up and test them"},
     {"notify|notifications|prometheus|alertmanager|webhook|alert test|alerts test|alerts setup",
      "`etcd-warden doctor --verbose` prints the settings for Prometheus and Alertmanager. To test "
-     "them, run `amtool alert add EtcdWardenTest backup=true test=true etcd_cluster=NAME`, which "
-     "should notify you and trigger a backup"},
+     "them, run `amtool alert add EtcdWardenTest backup=true test=true etcd_cluster=NAME "
+     "--alertmanager.url=URL`, which should notify you and trigger a backup"},
     {"configure|config set|config edit|config reload|set|edit|retention set|schedule set",
      "edit the configuration file, by default /etc/etcd-warden/etcd-warden.yaml. Then run "
      "`sudo etcd-warden check-config && sudo systemctl reload etcd-warden`"},

@@ -181,6 +181,8 @@ class Screens(ArchiveTest):
         self.assertIn(warden.backups()[0]["id"], self.look_at("backup verify latest", "0"))
         self.assertRegex(self.look_at("members", "0"), r"leader is (?!UNKNOWN)")
         self.assertIn("No alarms", self.look_at("alarm list", "0"))
+        diff = self.look_at(f"snapshot diff {warden.backups()[0]['id']} latest --keys", "0")
+        self.assertNotRegex(" ".join(diff.split()), r"revision \d+ of revision")
 
         self.look_at("keys restore /shop/cart --changed", "2")
         preview = self.look_at("keys restore /shop/cart", "0")
