@@ -263,7 +263,8 @@ Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Ma
     const std::vector<Run> runs = FindRuns(archive, chain, backups, inherited, conditions);
     for (const Run& run : runs) {
       std::vector<Range> ranges = RangesOf(archive, chain, run);
-      std::string gap = std::exchange(coverage.end, DescribeEnd(chain, coverage.holes, run.last));
+      std::string gap =
+          std::exchange(coverage.end_reason, DescribeEnd(chain, coverage.holes, run.last));
       if (inherited != nullptr && &run == &runs.front()) {
         JoinRanges(chain, ranges.front(), coverage.ranges);
       } else {
@@ -273,9 +274,10 @@ Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Ma
       last_runs[chain.id] = run;
     }
     if (!runs.empty()) continue;
-    coverage.end += coverage.end.empty() ? "" : "; ";
-    coverage.end += chain.quarantined.empty() ? "there is no base backup for chain " + chain.id
-                                              : "in quarantine: " + chain.quarantined;
+    coverage.end_reason += coverage.end_reason.empty() ? "" : "; ";
+    coverage.end_reason += chain.quarantined.empty()
+                               ? "there is no base backup for chain " + chain.id
+                               : "in quarantine: " + chain.quarantined;
   }
   return coverage;
 }

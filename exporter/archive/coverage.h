@@ -38,7 +38,7 @@ struct Range {
 struct Coverage {
   std::vector<Range> ranges;  // in the order of the chains and their revisions
   std::vector<Hole> holes;
-  std::string end = {};  // why nothing follows the last window; empty if it may still grow
+  std::string end_reason = {};  // why nothing follows the last window; empty if it may still grow
 };
 
 enum class SegmentCondition { kGood, kDamaged, kUnchecked };

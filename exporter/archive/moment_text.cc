@@ -84,8 +84,12 @@ Status ExplainMissingState(const MomentSources& sources, const Moment& moment,
       "the backups and the archive do not cover " +
       (moment.time ? FormatTime(*moment.time) : "revision " + std::to_string(*moment.revision)) +
       ": ";
+  // A window's first state says why there is a gap before it. That reason replaces a plain
+  // kNotFound if the target lies directly before this state. If no later window has a gap, the
+  // reason why coverage ends is used instead. A target before all states is not in a gap.
   const auto next_gap = std::find_if(after, states.end(), [](auto& s) { return !s.gap.empty(); });
-  const std::string& gap = after == states.end() || next_gap != after ? coverage.end : after->gap;
+  const std::string& gap =
+      after == states.end() || next_gap != after ? coverage.end_reason : after->gap;
   const bool reports_gap = code == Code::kNotFound && !gap.empty() &&
                            (next_gap == after || next_gap == states.end()) &&
                            after != states.begin();
@@ -155,8 +159,8 @@ void RemarkOnNewest(const MomentSources& sources, bool is_abandoned, FoundMoment
   const std::int64_t newest = std::max(end.revision, hole ? hole->last : 0);
   if (newest <= found.revision) return;
   found.ends_at_hole = hole || found.obstacle.code() == Code::kDataLoss;
-  std::string reason =
-      found.obstacle.ok() ? FindCoverage(archive, sources.backups).end : found.obstacle.message();
+  std::string reason = found.obstacle.ok() ? FindCoverage(archive, sources.backups).end_reason
+                                           : found.obstacle.message();
   if (reason.empty()) reason = "they have no base backup";
   found.remarks.push_back(
       RiskOf("archive", "the archive has reached revision " + std::to_string(newest) +

@@ -7,7 +7,7 @@
 namespace warden::archive {
 
 // Adds the nearest earlier and later recovery points to the error. kNotFound becomes kDataLoss if
-// the archive has a hole.
+// the archive has a hole, which tells the caller that an off-site copy may have the state.
 Status ExplainMissingState(const MomentSources& sources, const Moment& moment, const Status& cause);
 // Returns the backups, and both ends of each recovery window.
 std::vector<KnownState> ListStates(const ArchiveReader& archive,
@@ -20,7 +20,8 @@ void RemarkOnOtherHistories(const MomentSources& sources, FoundMoment& found);
 // Notes how old "latest" is, and which later changes it lacks. `is_abandoned` means that the
 // cluster has left the timeline that follows the base.
 void RemarkOnNewest(const MomentSources& sources, bool is_abandoned, FoundMoment& found);
-// Warns about unknown lease TTLs, a missing chain record, and settings that changed after the base.
+// Warns about unknown lease TTLs, a chain whose quarantine state is unknown, and settings that
+// changed after the base.
 void AddRisks(const MomentSources& sources, FoundMoment& found);
 
 // The newest revision of the era in the archive, with a time at which it existed.

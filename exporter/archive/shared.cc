@@ -40,7 +40,7 @@ bool IsLastChainCovered(const ArchiveListing& listing, const std::vector<Range>&
 }  // namespace
 
 bool JoinConcurrentRanges(const ArchiveListing& listing, Coverage& coverage) {
-  if (IsLastChainCovered(listing, coverage.ranges)) coverage.end.clear();
+  if (IsLastChainCovered(listing, coverage.ranges)) coverage.end_reason.clear();
   std::vector<Range> sorted = coverage.ranges;
   std::ranges::stable_sort(sorted, {}, &Range::from);
   std::vector<Range> joined;

@@ -10,7 +10,7 @@
 
 namespace warden::archive {
 
-// Each cut assumes that the earlier ones were made.
+// A cut drops the oldest part of the archive. Each cut assumes that the earlier ones were made.
 struct WindowCut {
   backup::ArchiveCut summary;
   KeepPlan plan;

@@ -28,7 +28,7 @@ struct Brief {
   bool is_assembled = false;
   bool came_over_http = false;
   std::string attestation = {};  // as text; empty for a copy
-  std::string quarantined = {};
+  std::string quarantined = {};  // the reason; empty if not quarantined
   QuarantineCause quarantine_cause = QuarantineCause::kUnknown;
   std::string backup_class = {};
   std::string asked_by = {};  // empty for a copy

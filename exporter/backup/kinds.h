@@ -23,7 +23,8 @@ enum class PinKind {
   kOldHistory,    // the last backup of the history that `backup adopt` gave up
 };
 
-// Every pin exempts its backup from retention, locally and at this host's destinations.
+// Every pin exempts its backup from retention, locally and at this host's destinations. Thinning
+// means deleting backups that retention would keep, because the disk is short of space.
 struct PinRules {
   std::string_view name;  // stored as `kind`
   std::string_view by;    // stored as `by`; empty if that names a user or an alert

@@ -22,7 +22,7 @@ inline bool IsFormerIndex(const std::string& name) {
 // No listing can show which copies were lost or found damaged, so they are also kept outside the
 // cache, in claims/<destination>.lost.
 struct LossReport {
-  std::map<std::string, std::string> lost = {};
+  std::map<std::string, std::string> lost = {};  // the reason, by backup ID
 
   void ListFields(RecordFields& fields) { fields("lost", lost); }
 };

@@ -62,8 +62,8 @@ Status CompareWithEarlierCopy(Files& files, const Files::Path& directory, const 
 // Returns kFailedPrecondition while a loss is unresolved or cannot be ruled out.
 Status CheckRetentionMayDelete(Files& files, const Files::Path& directory);
 
-// The highest revision seen before `now`, according to the backups and the revision marks. It
-// refers to the baseline's cluster, or else to the newest backup's.
+// The highest revision seen before `now`, according to the backups and the recorded revisions
+// (DataMark). It refers to the baseline's cluster, or else to the newest backup's.
 struct LastMark {
   std::optional<diagnosis::DataMark> mark = {};  // nullopt: no backup counts
   Status unread = {};  // after a failure, `mark` can still show a loss, but not rule one out

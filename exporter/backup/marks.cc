@@ -41,11 +41,11 @@ Marks SharedMarksOf(const Backup& backup) {
 
 }  // namespace
 
-Marks Marks::Of(const Manifest& backup) {
+Marks Marks::SharedOf(const Manifest& backup) {
   return SharedMarksOf(backup);
 }
 
-Marks Marks::Of(const Brief& backup) {
+Marks Marks::SharedOf(const Brief& backup) {
   return SharedMarksOf(backup);
 }
 
@@ -100,8 +100,8 @@ LocalMarks UnpinLog::Find(const std::string& backup_id) const {
 
 Status LogMarksChange(Files& files, const Files::Path& directory, const Manifest& before,
                       const Manifest& after) {
-  const Marks old_marks = Marks::Of(before);
-  const Marks new_marks = Marks::Of(after);
+  const Marks old_marks = Marks::SharedOf(before);
+  const Marks new_marks = Marks::SharedOf(after);
   if (old_marks == new_marks) return {};
   WARDEN_ASSIGN_OR_RETURN(UnpinLog log, UnpinLog::Load(files, directory));
   LocalMarks entry = log.Find(after.id);

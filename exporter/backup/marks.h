@@ -1,4 +1,4 @@
-// A backup's pins and quarantine, as shared with destinations.
+// A backup's marks: its pins and its quarantine state, as shared with destinations.
 //
 // A pin that only the destination has may come from another host, so its absence locally does not
 // mean that it was removed. Removals are therefore logged in unpinned.json, which outlives the
@@ -15,12 +15,12 @@ namespace warden::backup {
 
 struct Marks {
   std::vector<Hold> holds = {};
-  std::string quarantined = {};
+  std::string quarantined = {};  // the reason; empty if not quarantined
 
   // Omits what applies only to the local file: the pins that kinds.h does not share, and the
   // quarantine after a drill.
-  static Marks Of(const Manifest& backup);
-  static Marks Of(const Brief& backup);
+  static Marks SharedOf(const Manifest& backup);
+  static Marks SharedOf(const Brief& backup);
   bool Has(const Hold& pin) const;
   bool IsPinned(WallTime now) const;
   void ListFields(RecordFields& fields);

@@ -5,7 +5,8 @@
 //    which is evidence. So do near-duplicates. (PlanReclaim)
 // 2. A minimum spread stays restorable: the newest backups, one that is at least a day old, and one
 //    that is at least a week old. Only a verified copy can replace their files. (spread.h)
-// 3. Nothing good is thinned or cut during trouble. (trouble.h)
+// 3. During cluster trouble, no good backup is deleted and the archive is not shortened.
+// (trouble.h)
 // 4. A safe step that is refused never falls through to a destructive one. (reclaimer.h)
 // 5. Giving up history notifies someone, and stops if it frees nothing. (reclaimer.h, thinning.h)
 //
@@ -29,7 +30,7 @@ struct ReclaimOptions {
   bool may_delete = false;  // good backups that retention would keep
   int keep_verified_min = 1;
   WallTime now{};
-  std::set<std::string> kept_only_as_bases = {};  // they expire as soon as a cut releases them
+  std::set<std::string> kept_only_as_bases = {};  // they expire once the archive unpins them
 };
 
 struct ReclaimStep {
@@ -48,7 +49,7 @@ struct ReclaimStep {
 std::vector<ReclaimStep> PlanReclaim(const std::vector<Brief>& backups,
                                      const ReclaimOptions& options, std::uint64_t bytes);
 
-// Whether a pin forbids offloading or thinning the backup.
+// Whether a pin forbids offloading the backup, or deleting it to free space.
 bool HasBindingPin(const std::vector<Hold>& pins, WallTime now);
 
 }  // namespace warden::backup

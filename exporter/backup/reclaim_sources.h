@@ -15,7 +15,7 @@
 namespace warden::backup {
 
 struct OffloadCandidates {
-  // The backups that a destination holds, or is due to get. They are never thinned to free space,
+  // The backups that a destination holds, or is due to get. They are never deleted to free space,
   // even while they cannot be offloaded yet.
   std::set<std::string> ids = {};
   // Copies have vanished or were damaged, for example by a lifecycle rule.

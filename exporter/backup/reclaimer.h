@@ -47,7 +47,8 @@ class Reclaimer {
   std::set<std::string> not_offloadable_;
   bool is_destination_down_ = false;
   bool has_unmeasured_cut_ = false;
-  Status refusal_;  // the first error from an offload, or from listing the archive's cuts
+  // The first error from an offload, or from listing the ways to shorten the archive.
+  Status refusal_;
 };
 
 }  // namespace warden::backup

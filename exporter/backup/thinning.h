@@ -18,7 +18,7 @@ struct Thinning {
   // file system with snapshots. Nothing more is given up until that much has been free.
   std::optional<std::uint64_t> awaited_free_bytes = {};
 
-  // Without a file, nothing was ever thinned.
+  // Without a file, a lack of space never made etcd-warden keep less.
   static Result<Thinning> Load(Files& files, const Files::Path& directory) {
     WARDEN_ASSIGN_OR_RETURN(const auto record,
                             IfPresent(LoadRecord<Thinning>(files, directory / kThinnedName)));

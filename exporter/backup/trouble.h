@@ -1,5 +1,6 @@
-// Finds the trouble during which nothing good may be thinned or cut, because the operator is about
-// to need old backups. Pure. Data loss has a record of its own (loss_record.h).
+// Detects cluster trouble, during which the operator is about to need old backups. While it lasts,
+// a full disk must not be relieved by deleting good backups (thinning) or by shortening the archive
+// (cutting). Pure. Data loss has a record of its own (loss_record.h).
 //
 // Each function returns the trouble as a clause, such as "no member responds", or "".
 #pragma once
@@ -13,8 +14,9 @@
 
 namespace warden::backup {
 
-// Reports a hash mismatch until a later backup shows that the members agree. Reports a mass
-// deletion, a restore or the preparation of one for a day. `backups` has the newest first.
+// Reports a hash mismatch until a later backup shows that the members agree. For a day, reports a
+// restore, or a pin with `pauses_thinning` (kinds.h), which a mass deletion or a restore plan sets,
+// for example. `backups` has the newest first.
 std::string FindRecordedTrouble(const std::vector<Brief>& backups, const Lineage& lineage,
                                 WallTime now);
 

@@ -1,4 +1,4 @@
-// A temporary directory that is cleaned up even if its process is killed.
+// A temporary directory. If its process is killed, the next Create() in that parent removes it.
 #pragma once
 
 #include <memory>

@@ -21,7 +21,8 @@ Status CheckStorageValue(StorageScheme scheme, const StorageKey& key, const std:
             "remove it. A named remote takes its options from rclone.conf"};
   }
   if (key.name == "ca_file") return {};
-  // recovery.key relies on this to undo line wrapping.
+  // Values are also written to the recovery.key file, whose lines may get wrapped when it is
+  // copied. Its parser can undo that only because no value contains whitespace.
   if (!HasOnly(value, "-._~:/?#[]@!$&'()*+,;=%<>")) {
     return {Code::kInvalidArgument, "must not contain spaces or special characters",
             "remove or percent-encode them"};

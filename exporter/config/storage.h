@@ -32,6 +32,7 @@ struct StorageSettings {
   friend bool operator==(const StorageSettings&, const StorageSettings&) = default;
 };
 
+// Describes one setting: its key in the configuration file, its field, and its rclone options.
 struct StorageKey {
   std::string_view name;
   std::string StorageSettings::*value;

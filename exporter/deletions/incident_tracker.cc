@@ -107,7 +107,8 @@ void IncidentTracker::NoteWrite(const mvcc::Record& change, const KeyFacts& fact
   if (lost == lost_keys_.end()) lost = lost_keys_.find(hash);
   if (lost != lost_keys_.end()) {
     const auto incident = incidents_.find(lost->second.incident);
-    const bool is_same = lost->second.uid == facts.uid && lost->second.sealed == facts.sealed;
+    const bool is_same =
+        lost->second.uid == facts.uid && lost->second.ciphertext_hash == facts.ciphertext_hash;
     if (incident != incidents_.end() && (is_same || is_new)) {
       ++(is_same ? incident->second.restored : incident->second.replaced);
       if (std::exchange(lost->second.is_missing, false)) --incident->second.missing;
@@ -364,8 +365,10 @@ void IncidentTracker::Join(std::uint64_t number, const Pending& each) {
     if (!each.is_gone) containers_[name] = {.incident = number, .active = now_};
   }
   if (!incident.is_routine && lost_keys_.size() < kLostKeysMax) {
-    const DeletedKey lost{
-        .incident = number, .uid = each.facts.uid, .sealed = each.facts.sealed, .time = now_};
+    const DeletedKey lost{.incident = number,
+                          .uid = each.facts.uid,
+                          .ciphertext_hash = each.facts.ciphertext_hash,
+                          .time = now_};
     // A replacement is often deleted so that the original can be restored, so the original is
     // kept under its key and UID together.
     const std::uint64_t hash = mvcc::HashOf(name);

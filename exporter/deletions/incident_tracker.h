@@ -83,7 +83,7 @@ class IncidentTracker {
   struct DeletedKey {
     std::uint64_t incident = 0;
     std::uint64_t uid = 0;
-    std::uint32_t sealed = 0;
+    std::uint32_t ciphertext_hash = 0;  // as in KeyFacts
     WallTime time{};
     bool is_missing = true;
   };

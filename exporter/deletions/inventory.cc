@@ -19,19 +19,20 @@ std::uint32_t HashOfFolder(const kubernetes::ObjectKey& key) {
 
 // Kubernetes deletes these objects along with another one, although they have no owner reference.
 void FindImplicitOwner(const kubernetes::ObjectKey& key, std::string_view value, KeyFacts& facts) {
-  const auto name = [&](std::string_view folder, std::string_view space, std::string_view own) {
-    const std::string path = std::string(space).append("/").append(own);
-    if (!own.empty()) facts.owner_key = mvcc::HashOf(key.KeyOf(folder, path));
+  const auto set_owner = [&](std::string_view folder, std::string_view name_space,
+                             std::string_view name) {
+    const std::string path = std::string(name_space).append("/").append(name);
+    if (!name.empty()) facts.owner_key = mvcc::HashOf(key.KeyOf(folder, path));
   };
-  if (key.Is("endpoints")) name(kubernetes::kServices, key.name_space, key.name);
+  if (key.Is("endpoints")) set_owner(kubernetes::kServices, key.name_space, key.name);
   const bool is_volume = key.IsIn(kubernetes::kVolumes);
   if (!is_volume && !key.Is("ipaddresses")) return;
   const Result<kubernetes::Decoded> decoded = kubernetes::Decode(value);
   if (!decoded.ok()) return;
   const ParsedJson& owner =
       kubernetes::FieldAt(decoded->json, is_volume ? "spec.claimRef" : "spec.parentRef");
-  name(is_volume ? kubernetes::kClaims : kubernetes::kServices,
-       kubernetes::TextAt(owner, "namespace"), kubernetes::TextAt(owner, "name"));
+  set_owner(is_volume ? kubernetes::kClaims : kubernetes::kServices,
+            kubernetes::TextAt(owner, "namespace"), kubernetes::TextAt(owner, "name"));
   const std::string uid = kubernetes::TextAt(owner, "uid");
   if (!uid.empty()) facts.owner_uid = mvcc::HashOf(uid);
 }
@@ -42,7 +43,7 @@ KeyFacts Inventory::Apply(const mvcc::Record& change, std::optional<WallTime> ti
   const std::uint64_t hash = mvcc::HashOf(change.key);
   const KeyFacts before = Find(change.key);
   if (change.is_tombstone) {
-    if (before.folder != 0) --counts_[before.folder];
+    if (before.prefix_hash != 0) --counts_[before.prefix_hash];
     facts_.erase(hash);
     return {};
   }
@@ -74,9 +75,9 @@ KeyFacts Inventory::ReadObject(const mvcc::Record& change, const kubernetes::Obj
     const kubernetes::Object object = kubernetes::ParseObject(value).value_or(kubernetes::Object());
     facts = {.created = object.created,
              .uid = object.uid.empty() ? 0 : mvcc::HashOf(object.uid),
-             .folder = HashOfFolder(key),
+             .prefix_hash = HashOfFolder(key),
              .is_encrypted = value.starts_with(kubernetes::kEncryptedMark)};
-    if (facts.is_encrypted) facts.sealed = static_cast<std::uint32_t>(mvcc::HashOf(value));
+    if (facts.is_encrypted) facts.ciphertext_hash = static_cast<std::uint32_t>(mvcc::HashOf(value));
     if (object.owners.empty()) {
       FindImplicitOwner(key, value, facts);
     } else {
@@ -97,12 +98,12 @@ void Inventory::NoteFolder(std::uint32_t folder, bool is_object) {
 
 void Inventory::Store(std::uint64_t hash, const KeyFacts& facts) {
   if (facts_.size() >= kFactsMax && !facts_.contains(hash)) {
-    is_complete_ = is_complete_ && facts.folder == 0;
+    is_complete_ = is_complete_ && facts.prefix_hash == 0;
     return;
   }
   KeyFacts& stored = facts_[hash];
-  if (stored.folder != 0) --counts_[stored.folder];
-  if (facts.folder != 0) ++counts_[facts.folder];
+  if (stored.prefix_hash != 0) --counts_[stored.prefix_hash];
+  if (facts.prefix_hash != 0) ++counts_[facts.prefix_hash];
   stored = facts;
 }
 
@@ -112,7 +113,7 @@ void Inventory::ForgetOldKeys(WallTime now) {
   last_eviction_ = now;
   std::erase_if(facts_, [&](const auto& each) {
     const KeyFacts& facts = each.second;
-    return facts.folder == 0 && !facts.has_lease &&
+    return facts.prefix_hash == 0 && !facts.has_lease &&
            now - facts.created.value_or(WallTime()) > kNewKeyAge;
   });
 }

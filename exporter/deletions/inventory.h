@@ -19,14 +19,14 @@ namespace warden::deletions {
 // UIDs and keys are stored as hashes. 0 means absent or unknown.
 struct KeyFacts {
   std::optional<WallTime> created = {};
-  std::uint64_t uid = 0;
+  std::uint64_t uid = 0;  // a hash of the UID, as is `owner_uid`
   // The owner of a volume is its claim, and that of Endpoints or of an IPAddress is the Service.
   std::uint64_t owner_uid = 0;
-  std::uint64_t owner_key = 0;
-  std::int64_t revision = 0;  // of the last write
+  std::uint64_t owner_key = 0;  // a hash of the owner's etcd key
+  std::int64_t revision = 0;    // of the last write
   // A hash of the resource's prefix; 0 if this is not a Kubernetes object.
-  std::uint32_t folder = 0;
-  std::uint32_t sealed = 0;  // the hash of an encrypted value, used in place of its UID
+  std::uint32_t prefix_hash = 0;
+  std::uint32_t ciphertext_hash = 0;  // the hash of an encrypted value, used in place of its UID
   bool is_encrypted = false;
   bool has_lease = false;
   bool is_finished = false;
@@ -51,8 +51,8 @@ class Inventory {
   void Adopt(Inventory other, std::int64_t revision);
 
   KeyFacts Find(std::string_view key) const;
-  // nullopt: no API server is known to write below the root of the key, or the values in its folder
-  // are not objects.
+  // Returns nullopt if the key is not a Kubernetes object's. The values seen under its resource's
+  // prefix decide that. Until there are any, the key must be under a known --etcd-prefix.
   std::optional<kubernetes::ObjectKey> Parse(std::string_view key) const;
   // Counts the live objects of the key's resource. Returns nullopt if some may be unknown.
   std::optional<std::uint64_t> CountObjects(const kubernetes::ObjectKey& key) const;
@@ -65,9 +65,9 @@ class Inventory {
 
   const kubernetes::EncryptionKeys* encryption_;
   std::unordered_map<std::uint64_t, KeyFacts> facts_;
-  std::unordered_map<std::uint32_t, std::uint64_t> counts_;  // by KeyFacts::folder
+  std::unordered_map<std::uint32_t, std::uint64_t> counts_;  // by KeyFacts::prefix_hash
   std::set<std::string, std::less<>> roots_;
-  std::unordered_map<std::uint32_t, bool> has_objects_;  // by KeyFacts::folder
+  std::unordered_map<std::uint32_t, bool> has_objects_;  // by KeyFacts::prefix_hash
   WallTime last_eviction_{};
   bool is_complete_ = false;
 };

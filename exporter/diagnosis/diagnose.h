@@ -40,7 +40,8 @@ struct Evidence {
   // The previously known cluster ID and members. If unset, they are taken from the view.
   std::optional<std::uint64_t> cluster_id;
   const etcd::MemberList* members = nullptr;
-  // Recent metrics and events. Without them, most causes cannot be determined.
+  // Recent metrics and events, not etcd's revision history. Without them, most causes cannot be
+  // determined.
   const Trends* history = nullptr;
   std::optional<std::uint64_t> configured_quota;
   std::optional<int> expected_members;

@@ -59,7 +59,7 @@ struct AlertCandidate {
   Cause subject = Cause::kNone;  // the cause that `message` describes
   WallTime message_updated{};
   bool is_flapping = false;
-  bool has_cleared = false;           // the symptom is gone, and the alert is only being held
+  bool has_cleared = false;           // the symptom is gone, but the alert still fires
   Cause likely_cause = Cause::kNone;  // exported as the value, so unlike `cause` it can change
   std::optional<WallTime> reported_since = {};  // set while it is exported as a problem
   bool is_confirmed = false;  // reported for long enough that it is assumed to be firing

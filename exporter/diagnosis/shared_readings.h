@@ -12,7 +12,7 @@ struct SharedReadings {
   etcd::MemberList members;
   Trends trends;
   FailedStatusCalls failed_calls;
-  std::vector<std::uint64_t> mismatched;
+  std::vector<std::uint64_t> mismatched;  // the IDs of members whose hash differs
   Result<std::optional<DataLoss>> loss = std::optional<DataLoss>();
   // Completes the input of the diagnosis, so that a saved response can be replayed.
   etcd::ClusterView view = {};

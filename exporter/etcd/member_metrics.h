@@ -58,7 +58,7 @@ struct MemberMetrics {
   std::uint64_t member_id = 0;
   double started = kAbsent;  // the Unix time at which the process began
   double quota_bytes = kAbsent;
-  double has_leader = kAbsent;
+  double has_leader = kAbsent;  // etcd's gauge: 1 or 0
   double leader_changes = kAbsent;
   double committed = kAbsent;
   double applied = kAbsent;

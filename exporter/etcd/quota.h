@@ -8,9 +8,10 @@ namespace warden::etcd {
 
 // A quota is a limit, disabled, or unknown. An unknown quota is not etcd's default.
 struct Quota {
-  std::optional<std::uint64_t> bytes;  // set if the member has a known limit; never 0
+  std::optional<std::uint64_t> bytes;  // the limit, never 0; unset if disabled or unknown
   bool is_disabled = false;            // etcd runs with a negative --quota-backend-bytes
 
+  // A disabled quota is known although it has no `bytes`.
   bool is_known() const { return bytes.has_value() || is_disabled; }
 };
 

@@ -14,7 +14,7 @@ enum class SkipReason { kNotAnObject, kSecret, kGenerated, kFinished };
 
 struct Manifests {
   std::vector<ParsedJson> objects;  // in the order in which they must be applied
-  std::map<SkipReason, std::vector<std::string>> skipped;
+  std::map<SkipReason, std::vector<std::string>> skipped;  // what was not exported, by reason
   std::set<std::string> unknown_fields;
   std::vector<std::string> claimed_volumes;
   bool needs_second_apply = false;  // has a CRD and objects of it

@@ -75,7 +75,7 @@ DownEtcd InspectDownEtcd(Files& files, const InstalledEtcd& etcd) {
 std::optional<DownExplanation> ExplainDownEtcd(const DownEtcd& etcd, const mvcc::Member* listed) {
   const bool is_running = etcd.is_running == true;
   auto end = is_running ? FindStartupBlocker(etcd.log.lines) : FindEtcdEnd(etcd.log.lines);
-  if (etcd.setup) end = etcd.setup->end;
+  if (etcd.setup) end = etcd.setup->failure;
   const Status mismatch = FindOwnMismatch(etcd, listed);
   if (is_running && !end && mismatch.ok()) return std::nullopt;
 

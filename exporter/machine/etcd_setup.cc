@@ -92,7 +92,7 @@ void CheckOwnAddresses(EtcdSetup& setup) {
     const Result<IpAddress> ip = ParseIpAddress(address.ok() ? address->host : "");
     if (!ip.ok()) continue;
     const bool is_wildcard = address->host == "0.0.0.0" || address->host == "::";
-    setup.addresses[address->host] = is_wildcard || !IsForeignAddress(*ip);
+    setup.is_local_by_address[address->host] = is_wildcard || !IsForeignAddress(*ip);
   }
 }
 
@@ -104,13 +104,13 @@ void AddLogEvidence(const InstalledEtcd& etcd, const EtcdLog& log, bool is_runni
   if (is_running) {
     const std::vector<std::string> recent = KeepRecentLines(log.lines, env.clock.Now());
     setup.errors = ListCurrentErrors(recent);
-    setup.end = FindStartupBlocker(log.lines);
+    setup.failure = FindStartupBlocker(log.lines);
     // Certificates are reloaded without a restart, and etcd repeats this error while it lasts.
-    if (setup.end && setup.end->cause == EndCause::kPeerCertificateRejected)
-      setup.end = FindStartupBlocker(recent);
+    if (setup.failure && setup.failure->cause == EndCause::kPeerCertificateRejected)
+      setup.failure = FindStartupBlocker(recent);
   } else {
-    setup.end = FindEtcdEnd(log.lines);
-    setup.outdated_end = DescribeOutdatedEnd(etcd, setup, env);
+    setup.failure = FindEtcdEnd(log.lines);
+    setup.resolved_failure = DescribeOutdatedEnd(etcd, setup, env);
   }
 }
 
@@ -145,14 +145,14 @@ void EtcdSetup::ListFields(RecordFields& fields) {
   fields("settings", settings);
   fields("certificates", certificates);
   fields("key_errors", key_errors);
-  fields("addresses", addresses);
+  fields("addresses", is_local_by_address);
   fields("binary", binary);
   fields("version", version);
   fields("stored", stored);
   fields("other_data_dir", other_data_dir);
   fields("other_wal_dir", other_wal_dir);
-  fields("end", end);
-  fields("outdated_end", outdated_end);
+  fields("end", failure);
+  fields("outdated_end", resolved_failure);
   fields("service_exit", service_exit);
   fields("errors", errors);
   fields("last_line", last_line);

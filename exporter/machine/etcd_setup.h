@@ -35,12 +35,12 @@ struct StoredMember {
 struct EtcdSetup {
   std::string source = {};  // as in InstalledEtcd
   bool is_in_container = false;
-  // Keyed by flag name. Empty if a distribution or a container's start script computes them.
+  // Keyed by flag name. Empty for a distribution's etcd, and when read from a helper container.
   std::map<std::string, Setting> settings = {};
   std::map<std::string, std::string> certificates = {};  // PEM, by the flag that specifies the file
   std::vector<Status> key_errors = {};                   // key pairs that etcd cannot load
   // Whether the host has each IP address that occurs in the URLs.
-  std::map<std::string, bool> addresses = {};
+  std::map<std::string, bool> is_local_by_address = {};
   std::string binary = {};   // a path or an image
   std::string version = {};  // of the binary
   StoredMember stored = {};
@@ -49,8 +49,9 @@ struct EtcdSetup {
   std::string other_wal_dir = {};
 
   // The rest is read only for an unhealthy member.
-  std::optional<EtcdEnd> end = {};  // why etcd exited, or why it cannot finish starting
-  Status outdated_end = {};         // set if the cause of `end` is gone, and says what has changed
+  std::optional<EtcdEnd> failure = {};  // why etcd exited, or why it cannot finish starting
+  // Set if the cause of `failure` is gone, and says what has changed.
+  Status resolved_failure = {};
   std::optional<ServiceExit> service_exit = {};
   std::vector<std::string> errors = {};  // recent messages of a running etcd
   std::string last_line = {};

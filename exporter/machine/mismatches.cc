@@ -42,8 +42,8 @@ std::string HostOfUrl(const std::string& url) {
 
 // nullopt: the URL has a host name, or its address was not checked.
 std::optional<bool> HasAddressOf(const EtcdSetup& setup, const std::string& url) {
-  const auto known = setup.addresses.find(HostOfUrl(url));
-  return known == setup.addresses.end() ? std::nullopt : std::optional(known->second);
+  const auto known = setup.is_local_by_address.find(HostOfUrl(url));
+  return known == setup.is_local_by_address.end() ? std::nullopt : std::optional(known->second);
 }
 
 enum class ListenerMatch : std::uint8_t { kOtherAddress, kOtherScheme, kListens };  // the best last
@@ -119,7 +119,7 @@ void CompareListenAddresses(const ComparedMember& member, Mismatches& found) {
   const EtcdSetup& setup = member.setup;
   if (member.is_running) return;
   // With ip_nonlocal_bind, etcd can bind an address that the host does not have.
-  const bool has_failed = setup.end && setup.end->cause == EndCause::kAddressMissing;
+  const bool has_failed = setup.failure && setup.failure->cause == EndCause::kAddressMissing;
   for (const std::string& flag : ListenFlags()) {
     for (const std::string& url : setup.GetList(flag)) {
       if (HasAddressOf(setup, url) != false) continue;
@@ -240,8 +240,8 @@ void AddLastExit(const ComparedMember& member, Mismatches& found) {
   const EtcdSetup& setup = member.setup;
   // The last exit is only a symptom of a known cause.
   if (member.works || HasEffect(found, Effect::kOutage)) return;
-  const Status exit =
-      setup.service_exit ? DescribeServiceExit(member, *setup.service_exit) : setup.outdated_end;
+  const Status exit = setup.service_exit ? DescribeServiceExit(member, *setup.service_exit)
+                                         : setup.resolved_failure;
   if (!exit.ok()) found.push_back({.problem = exit, .effect = Effect::kLastExit});
 }
 

@@ -35,8 +35,8 @@ std::optional<HostAndPort> FindFailedAddress(const EtcdSetup& setup, const std::
 bool HasListenAddresses(const EtcdSetup& setup) {
   const std::vector<HostAndPort> addresses = ListListenAddresses(setup);
   return !addresses.empty() && std::ranges::all_of(addresses, [&](const HostAndPort& each) {
-    const auto known = setup.addresses.find(each.host);
-    return known == setup.addresses.end() ? each.host == "localhost" : known->second;
+    const auto known = setup.is_local_by_address.find(each.host);
+    return known == setup.is_local_by_address.end() ? each.host == "localhost" : known->second;
   });
 }
 
@@ -89,8 +89,8 @@ std::string DescribeChange(const InstalledEtcd& etcd, const EtcdSetup& setup, co
 }  // namespace
 
 Status DescribeOutdatedEnd(const InstalledEtcd& etcd, const EtcdSetup& setup, const Env& env) {
-  if (!setup.end) return {};
-  const EtcdEnd& end = *setup.end;
+  if (!setup.failure) return {};
+  const EtcdEnd& end = *setup.failure;
   const std::string change = DescribeChange(etcd, setup, end, env);
   if (change.empty()) return {};
   Remedy advice;

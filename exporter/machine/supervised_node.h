@@ -14,9 +14,9 @@
 namespace warden::machine {
 
 enum class Control : std::uint8_t {
-  kReadLog,    // returns the tail of etcd's log
-  kHasEnded,   // returns the state of a container that has exited; empty: running or unknown
-  kCheckStop,  // checks that a stop is allowed and does no harm
+  kReadLog,       // returns the tail of etcd's log
+  kDescribeExit,  // returns the state of a container that has exited; empty: running or unknown
+  kCheckStop,     // checks that a stop is allowed and does no harm
   kStop,
   kStart,
   kRelease,  // reverts the changes of kStop, and starts etcd only if this cannot be avoided

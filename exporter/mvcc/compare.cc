@@ -61,8 +61,8 @@ bool IsRefuted(const HistorySummary& whole, const HistorySummary& part, const Ov
 
 // Whether `part` ends among the revisions that a restore has skipped in `whole`.
 bool IsSkipped(const HistorySummary& whole, const HistorySummary& part) {
-  return whole.jump && whole.jump->from && part.revision > whole.jump->from &&
-         part.revision < whole.jump->to;
+  return whole.bump && whole.bump->from && part.revision > whole.bump->from &&
+         part.revision < whole.bump->to;
 }
 
 // Whether the newest record in the database of `part` is also in `whole`.
@@ -159,11 +159,11 @@ bool DropsUnconfirmed(const HistorySummary& whole, const HistorySummary& part) {
 std::int64_t CountMissing(const HistorySummary& whole, const HistorySummary& part) {
   if (!part.revision) return 0;
   std::int64_t common = whole.revision.value_or(1);
-  if (whole.jump && IsSkipped(whole, part)) common = whole.jump->from.value_or(common);
+  if (whole.bump && IsSkipped(whole, part)) common = whole.bump->from.value_or(common);
   if (const auto difference = FindOverlap(whole, part).first_difference) common = *difference - 1;
-  if (part.jump && part.jump->to > common) {
-    const std::int64_t before = part.jump->from.value_or(common) - common;
-    return part.reach() - part.jump->to + std::max<std::int64_t>(before, 0);
+  if (part.bump && part.bump->to > common) {
+    const std::int64_t before = part.bump->from.value_or(common) - common;
+    return part.reach() - part.bump->to + std::max<std::int64_t>(before, 0);
   }
   return std::max<std::int64_t>(part.reach() - common, 0);
 }

@@ -54,7 +54,7 @@ struct LogSummary {
 };
 
 // A restore started the cluster at revision `to`, with the data of revision `from`.
-struct RevisionJump {
+struct RevisionBump {
   std::optional<std::int64_t> from;
   std::int64_t to = 0;
 };
@@ -96,7 +96,7 @@ struct HistorySummary {
   std::int64_t compacted = 0;
   std::optional<std::uint64_t> applied_index = {};
   std::optional<LogSummary> log = {};
-  std::optional<RevisionJump> jump = {};  // from the record of the restore; not serialized
+  std::optional<RevisionBump> bump = {};  // from the record of the restore; not serialized
   Samples samples = {};
   std::optional<AuthSummary> auth = {};
   bool has_v2_keys = false;  // its log or a .snap file has v2 API keys

@@ -15,7 +15,8 @@ Result<std::vector<backup::Hold>> ListPinsOfCopy(const Round& round, const backu
   const backup::Brief marked = round.ledger.WithMarks(copy);
   // The manifest of a copy also has the unshared pins from the time of its upload. As in retention,
   // they count only if there is no local backup with more recent ones.
-  const Marks stored = local->Find(copy.id) == nullptr ? Marks{marked.holds} : Marks::Of(marked);
+  const Marks stored =
+      local->Find(copy.id) == nullptr ? Marks{marked.holds} : Marks::SharedOf(marked);
   const auto& history = round.destination.records().history;
   const auto versions = history.find(copy.id);
   Marks marks = unpinned.Find(copy.id).ApplyTo(

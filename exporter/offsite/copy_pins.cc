@@ -41,7 +41,7 @@ Result<std::vector<backup::Hold>> ChangePinsOfCopy(
     WARDEN_ASSIGN_OR_RETURN(const auto changes, backup::LockChanges(files, source.directory));
     WARDEN_RETURN_IF_ERROR(backup::LogMarksChange(files, source.directory, before, after));
   }
-  Marks marks = Marks::Of(after);
+  Marks marks = Marks::SharedOf(after);
   // The unshared pins from the time of the upload still protect a copy without a local backup.
   for (const backup::Hold& each : after.holds) {
     if (!each.rules().is_shared) marks.holds.push_back(each);

@@ -169,7 +169,7 @@ Status DestinationRecords::CheckReadable() const {
 
 void DestinationRecords::ApplyMarks(backup::Manifest& copy) const {
   if (!marks.contains(copy.id)) return;
-  Marks now = MarksOf(copy.id, Marks::Of(copy));
+  Marks now = MarksOf(copy.id, Marks::SharedOf(copy));
   copy.holds = std::move(now.holds);
   copy.quarantined = ToSingleLine(now.quarantined);
 }

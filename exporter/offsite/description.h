@@ -1,7 +1,7 @@
 // The metadata records in a destination's `meta` directory:
 //
 //   description.<id>.json         the owning cluster, and the settings for a replacement host
-//   marks.<backup>.<id>.json      the pins and quarantine state of a copy
+//   marks.<backup>.<id>.json      a copy's marks: its pins and quarantine state
 //
 // Each file is signed and never rewritten. Among records with the same subject, the highest
 // sequence number wins, so the result does not depend on clocks.

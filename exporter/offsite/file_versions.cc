@@ -138,7 +138,8 @@ std::vector<FileVersion> FileVersions::FindDonors(const FileVersion& version) co
 std::vector<FileVersion> FileVersions::FindExpired(const std::vector<backup::Brief>& backups,
                                                    Seconds archive_keep_within,
                                                    WallTime now) const {
-  // The archive continues a base backup for at most 2.25 times `keep_within`.
+  // A base backup is needed for at most 2.25 times `keep_within`: up to 1.25 until the next base is
+  // taken, and 1 more until the recovery window has moved past that one.
   const Seconds reach = archive_keep_within / 4 * 9 + backup::kClockSkewMax;
   std::vector<FileVersion> expired;
   for (const std::string& host : Hosts()) {

@@ -17,8 +17,8 @@ class HandOffBuffer {
  public:
   Status Push(std::span<const std::byte> bytes) {
     const MutexLock lock(mutex_);
-    while (filling_.size() >= kHandOffBytes && !consumed_) changed_.Wait(mutex_);
-    if (consumed_) return *consumed_;
+    while (filling_.size() >= kHandOffBytes && !consumer_result_) changed_.Wait(mutex_);
+    if (consumer_result_) return *consumer_result_;
     filling_.insert(filling_.end(), bytes.begin(), bytes.end());
     if (filling_.size() >= kHandOffBytes) changed_.NotifyAll();
     return {};
@@ -26,8 +26,8 @@ class HandOffBuffer {
 
   Result<std::span<const std::byte>> Pull() {
     const MutexLock lock(mutex_);
-    while (filling_.size() < kHandOffBytes && !produced_) changed_.Wait(mutex_);
-    if (produced_ && !produced_->ok()) return *produced_;
+    while (filling_.size() < kHandOffBytes && !producer_result_) changed_.Wait(mutex_);
+    if (producer_result_ && !producer_result_->ok()) return *producer_result_;
     reading_.swap(filling_);
     filling_.clear();
     changed_.NotifyAll();
@@ -36,13 +36,13 @@ class HandOffBuffer {
 
   void EndProducer(Status result) {
     const MutexLock lock(mutex_);
-    produced_ = std::move(result);
+    producer_result_ = std::move(result);
     changed_.NotifyAll();
   }
 
   void EndConsumer(Status result) {
     const MutexLock lock(mutex_);
-    consumed_ = std::move(result);
+    consumer_result_ = std::move(result);
     changed_.NotifyAll();
   }
 
@@ -51,8 +51,8 @@ class HandOffBuffer {
   CondVar changed_;
   std::vector<std::byte> filling_ WARDEN_GUARDED_BY(mutex_);
   std::vector<std::byte> reading_;  // only the consumer uses it
-  std::optional<Status> produced_ WARDEN_GUARDED_BY(mutex_);
-  std::optional<Status> consumed_ WARDEN_GUARDED_BY(mutex_);
+  std::optional<Status> producer_result_ WARDEN_GUARDED_BY(mutex_);
+  std::optional<Status> consumer_result_ WARDEN_GUARDED_BY(mutex_);
 };
 
 }  // namespace

@@ -13,7 +13,8 @@ namespace warden::offsite {
 // either reaches the other through its sink or source. The producer's failure is returned first,
 // because a broken download also breaks whatever reads it.
 //
-// Only the last piece of the source is short, so a header never arrives in parts.
+// Every piece of the source but the last is full, so the consumer finds a whole file header, such
+// as age's, in the first piece.
 Status HandOff(const std::function<Status(const Sink&)>& produce,
                const std::function<Status(const Source&)>& consume);
 

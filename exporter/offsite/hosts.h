@@ -29,11 +29,11 @@ inline constexpr std::chrono::days kHostForgottenAfter{30};
 inline constexpr std::size_t kHostRecordBytesMax = std::size_t{16} << 20;
 
 struct HostRecord {
-  std::string name = {};         // only for messages
-  std::string policy = {};       // equal on hosts with interchangeable copies; may be empty
-  std::string cloned_from = {};  // its earlier ID, which it found another host using
-  bool is_paused = false;        // it suspects that the cluster has lost data
-  std::set<std::string> uploaded = {};
+  std::string name = {};                // only for messages
+  std::string policy = {};              // equal on hosts with interchangeable copies; may be empty
+  std::string cloned_from = {};         // its earlier ID, which it found another host using
+  bool is_paused = false;               // it suspects that the cluster has lost data
+  std::set<std::string> uploaded = {};  // backup IDs
   std::set<std::string> held = {};  // exempt from the rules, such as bases and offloaded backups
   std::set<std::string> offloadable = {};  // may become the only copy without further notice
   std::set<std::string> lost = {};
@@ -71,7 +71,7 @@ struct HostTable {
 
   // The results of this round's listing, which are not stored.
   std::set<std::string> listed = {};
-  Status unlisted = {};
+  Status unlisted = {};  // why the host records could not be listed
   bool has_new_host = false;
 
   // A missing or damaged file gives an empty table.

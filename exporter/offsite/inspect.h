@@ -37,7 +37,7 @@ struct CopyInspection {
   std::size_t unclaimed = 0;  // see claims.h
   std::size_t read = 0;
   std::uint64_t read_bytes = 0;
-  std::string last_read = {};
+  std::string last_read = {};  // the ID of the copy that was read last
   std::vector<CopyFault> faults = {};
 };
 

@@ -4,7 +4,7 @@ namespace warden::offsite {
 
 void Ledger::Learn(const DestinationRecords& records, const backup::Brief& copy) {
   if (!records.marks.contains(copy.id)) return;
-  marks[copy.id] = records.MarksOf(copy.id, Marks::Of(copy));
+  marks[copy.id] = records.MarksOf(copy.id, Marks::SharedOf(copy));
 }
 
 backup::Brief Ledger::WithMarks(backup::Brief copy) const {

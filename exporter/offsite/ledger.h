@@ -14,15 +14,17 @@
 namespace warden::offsite {
 
 struct Ledger {
-  std::optional<WallTime> inspected = {};           // the last round
-  bool can_read = false;                            // that round could list the destination
-  std::string last_read = {};                       // the copy that `backup verify` read last
-  std::optional<WallTime> scrubbed = {};            // the end of the last ScrubWindow
-  std::string described = {};                       // a digest of the last uploaded description
-  std::map<std::string, Marks> marks = {};          // as last seen remotely, by backup ID
-  std::map<std::string, MarksRecord> sent = {};     // the last upload, for its sequence number
-  std::map<std::string, std::string> lost = {};     // why each unrepairable copy is lost
-  std::map<std::string, std::string> skipped = {};  // backups that are not copied again, and why
+  std::optional<WallTime> inspected = {};        // the last round
+  bool can_read = false;                         // that round could list the destination
+  std::string last_read = {};                    // the copy that `backup verify` read last
+  std::optional<WallTime> scrubbed = {};         // the end of the last ScrubWindow
+  std::string described = {};                    // a digest of the last uploaded description
+  std::map<std::string, Marks> marks = {};       // as last seen remotely, by backup ID
+  std::map<std::string, MarksRecord> sent = {};  // the last upload, for its sequence number
+  std::map<std::string, std::string> lost = {};  // why each unrepairable copy is lost
+  // The backups that are excluded from upload, by ID, with the reason: for example, the operator
+  // deleted the copy. Backups that retention would not keep are not recorded here.
+  std::map<std::string, std::string> skipped = {};
   // The names of the active hosts that share the destination, and which has lost which copy.
   std::vector<std::string> other_hosts = {};
   std::map<std::string, std::string> lost_by_others = {};

@@ -38,9 +38,9 @@ void MetadataCollection::SurveyMarks(const backup::Brief& copy, const backup::Lo
   const bool can_read = round_.destination.can_read();
   // A new version would supersede pins that this host has not seen.
   if (can_read && records.HasUnreadableMarks(copy.id)) return;
-  const Marks in_manifest = Marks::Of(copy);
+  const Marks in_manifest = Marks::SharedOf(copy);
   const backup::Brief cached = round_.ledger.WithMarks(copy);
-  const Marks last_known = Marks::Of(cached);
+  const Marks last_known = Marks::SharedOf(cached);
   const Marks stored = can_read ? records.MarksOf(copy.id, in_manifest) : last_known;
 
   std::vector<Marks> history;
@@ -67,7 +67,7 @@ Result<Survey> MetadataCollection::TakeSurvey() {
   for (const auto& [id, copy] : round_.copies) {
     backup::LocalMarks marks = unpinned.Find(id);
     if (const backup::Brief* backup = local->Find(id)) {
-      marks.current = Marks::Of(*backup);
+      marks.current = Marks::SharedOf(*backup);
     }
     SurveyMarks(copy, marks, survey);
   }

@@ -21,7 +21,7 @@ Status PinCopy(Round& round, const backup::Brief& copy, const backup::Hold& pin)
   }
   const Status local = backup::Pin(round.files(), round.directory(), copy.id, pin).status();
   if (local.code() != Code::kNotFound) WARDEN_RETURN_IF_ERROR(local);
-  Marks marks = records.MarksOf(copy.id, Marks::Of(copy));
+  Marks marks = records.MarksOf(copy.id, Marks::SharedOf(copy));
   marks.holds.push_back(pin);
   return round.destination.WriteMarks(copy.id, marks, 0, round.Limit()).status();
 }

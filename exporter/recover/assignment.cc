@@ -335,10 +335,10 @@ class Assigner {
       Refuse(member.Label() + " is running with intact data, but cannot reach the peer URL of " +
                  survey_.LabelsOf(unreachable),
              AdviseOnNetwork(member.view));
-    } else if (setup.end && NeedsOperator(setup.end->cause)) {
-      Refuse(
-          member.Label() + " is running with intact data, but reports " + DescribeEnd(*setup.end),
-          AdviseOnEnd(setup.end->cause, member.Label()));
+    } else if (setup.failure && NeedsOperator(setup.failure->cause)) {
+      Refuse(member.Label() + " is running with intact data, but reports " +
+                 DescribeEnd(*setup.failure),
+             AdviseOnEnd(setup.failure->cause, member.Label()));
     } else if (live == nullptr) {
       RefuseUnresponsive(member);
     } else if (silent.empty() && live->fault.ok()) {

@@ -33,7 +33,7 @@ std::optional<DataCopy> CopyOfMember(const ClusterSurvey& survey, std::size_t in
     copy.changed = survey.now;
   }
   if (!copy.history.revision && !copy.history.log) return std::nullopt;
-  if (copy.history.revision) copy.choice = "--from-member " + ShellWord(copy.name);
+  if (copy.history.revision) copy.selecting_flags = "--from-member " + ShellWord(copy.name);
   const auto& hashes = survey.hashes;
   copy.is_outvoted =
       hashes && !hashes->is_disputed && FindIn(hashes->mismatched, member.member) != nullptr;
@@ -43,18 +43,18 @@ std::optional<DataCopy> CopyOfMember(const ClusterSurvey& survey, std::size_t in
 DataCopy CopyOfState(const BackupState& state, std::size_t index) {
   const RestoreSelector first = ListSelectors(state).front();
   DataCopy copy{.name = state.has_archive ? "the archive" : "backup " + state.backup_id,
-                .choice = "--from " + first.source,
+                .selecting_flags = "--from " + first.source,
                 .state = index,
                 .history = state.history,
                 .members = state.members,
                 .changed = state.time};
-  if (first.revision) copy.choice = "--at-revision " + std::to_string(*first.revision);
-  if (!first.time.empty()) copy.choice = "--at-time " + first.time;
+  if (first.revision) copy.selecting_flags = "--at-revision " + std::to_string(*first.revision);
+  if (!first.time.empty()) copy.selecting_flags = "--at-time " + first.time;
   if (state.destination.empty()) return copy;
   copy.name += " at " + state.destination;
   // The user adds the choice to the same command, which rejects a repeated flag.
   if (state.destination_arguments.empty())
-    copy.choice += " --destination " + ShellWord(state.destination);
+    copy.selecting_flags += " --destination " + ShellWord(state.destination);
   return copy;
 }
 
@@ -106,8 +106,8 @@ std::vector<DataCopy> ListCopies(const ClusterSurvey& survey) {
   for (DataCopy& copy : all) {
     if (!copy.history.cluster_id) FindClusterId(all, copy.history);
     const backup::RestoredCluster* restore = FindRestore(survey, copy);
-    if (!copy.history.jump && restore != nullptr && restore->revision != 0) {
-      copy.history.jump = {.from = std::nullopt, .to = restore->revision};
+    if (!copy.history.bump && restore != nullptr && restore->revision != 0) {
+      copy.history.bump = {.from = std::nullopt, .to = restore->revision};
     }
     if (!copy.member || !survey.members[*copy.member].differs) continue;
     copy.is_outvoted = std::ranges::any_of(all, [&](const DataCopy& other) {

@@ -13,8 +13,8 @@ namespace warden::recover {
 
 // One copy of the keyspace: a member's data or a BackupState.
 struct DataCopy {
-  std::string name;         // "etcd-2", "the archive at offsite"
-  std::string choice = {};  // the flags that select this copy; empty if it cannot be restored
+  std::string name;                        // "etcd-2", "the archive at offsite"
+  std::string selecting_flags = {};        // empty if this copy cannot be restored
   std::optional<std::size_t> member = {};  // index into ClusterSurvey::members
   std::optional<std::size_t> state = {};   // index into ClusterSurvey::states
   mvcc::HistorySummary history = {};

@@ -237,7 +237,7 @@ class Decider {
     if (!options_.allows_partial || !is_last_resort) return std::nullopt;
     for (const std::size_t i : damaged) {
       const SalvageAttempts& attempts = all_[i].salvage;
-      if (attempts.lacks_base() && !attempts.partial && attempts.partial_failure.ok()) {
+      if (attempts.lacks_base() && !attempts.partial_report && attempts.partial_failure.ok()) {
         return SalvageRequest{.member = i, .is_partial = true};
       }
     }
@@ -288,7 +288,7 @@ class Decider {
     std::vector<std::string> choices;
     choices.reserve(offered.size());
     for (const DataCopy& copy : offered) {
-      choices.push_back("`" + copy.choice + "` (" + copy.name + " has " +
+      choices.push_back("`" + copy.selecting_flags + "` (" + copy.name + " has " +
                         copy.DescribeState(survey_) + ")");
     }
     Refuse("cannot tell which data is current: " + conflict,

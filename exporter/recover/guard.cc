@@ -67,9 +67,11 @@ class Guard {
   }
 
   mvcc::Answer IsKept(const DataCopy& copy) const {
-    // A backup that only a destination has is not sampled, but it is the restored state itself.
+    // A backup that exists only off-site has no record samples, so a comparison would be
+    // inconclusive. If it is the very state being restored, it is kept by definition.
     const auto is_restored = [&](const DataCopy& holder) {
-      return !holder.member && holder.name == copy.name && holder.choice == copy.choice &&
+      return !holder.member && holder.name == copy.name &&
+             holder.selecting_flags == copy.selecting_flags &&
              holder.history.revision == copy.history.revision;
     };
     if (!copy.member && std::ranges::any_of(kept_.holders, is_restored)) return mvcc::Answer::kYes;
@@ -89,16 +91,16 @@ class Guard {
   // An unrecorded revision bump looks like writes. If a restore bumped revision 100 to 1,000,100,
   // subtracting revisions would report a million lost writes. A different cluster ID and a
   // compaction beyond the kept revision suggest such a bump.
-  bool MayHideJump(const DataCopy& copy) const {
-    return !copy.history.jump && copy.history.compacted > newest_.history.reach() &&
+  bool MayHideBump(const DataCopy& copy) const {
+    return !copy.history.bump && copy.history.compacted > newest_.history.reach() &&
            mvcc::IsSameCluster(newest_.history, copy.history) != mvcc::Answer::kYes;
   }
 
-  bool IsLostLiveMember(std::size_t i, const DataCopy& like,
+  bool IsLostLiveMember(std::size_t i, const DataCopy& reference,
                         const std::vector<mvcc::Answer>& verdicts) const {
     const DataCopy& copy = copies_[i];
     return verdicts[i] == mvcc::Answer::kNo && copy.works && copy.member && !copy.is_outvoted &&
-           mvcc::IsSameCluster(copy.history, like.history) == mvcc::Answer::kYes;
+           mvcc::IsSameCluster(copy.history, reference.history) == mvcc::Answer::kYes;
   }
 
   // A live cluster's members and archives are read at slightly different revisions, but lose the
@@ -140,11 +142,12 @@ class Guard {
 
   void ReportLost(const DataCopy& copy, const std::vector<mvcc::Answer>& verdicts) {
     if (copy.is_outvoted) {
-      losses_.push_back({copy.name, "The damaged values of " + copy.name + " are left out.", true});
+      losses_.push_back({copy.name, "The damaged values of " + copy.name + " are left out.",
+                         /*is_certain=*/true});
       return;
     }
     const DataCopy& shown = FindNewestLiveCopy(copy, verdicts);
-    const auto count = MayHideJump(shown) ? 0
+    const auto count = MayHideBump(shown) ? 0
                                           : static_cast<std::uint64_t>(mvcc::CountMissing(
                                                 newest_.history, RequiredHistory(shown)));
     const std::string writes = count == 0 ? "The last writes" : Count(count, "write");
@@ -152,12 +155,12 @@ class Guard {
         IsAbandoned(copy) ? "did not survive an earlier restore" : "will be discarded";
     const std::string text =
         fmt::format("{} in {} {}.", writes, DescribeLostCopies(shown, verdicts), fate);
-    losses_.push_back({copy.name, text, true, !IsAbandoned(copy)});
+    losses_.push_back({copy.name, text, /*is_certain=*/true, /*needs_choice=*/!IsAbandoned(copy)});
   }
 
   void ReportUncompared(const DataCopy& copy) {
     // ReportUnsalvaged knows more about these.
-    if (copy.member && survey_.members[*copy.member].salvage.partial) return;
+    if (copy.member && survey_.members[*copy.member].salvage.partial_report) return;
     if (copy.member && kept_.LaterWritesOf(*copy.member)) return;
     std::int64_t reach = newest_.history.reach();
     if (mvcc::IsSameCluster(newest_.history, copy.history) == mvcc::Answer::kNo) reach = 0;
@@ -193,8 +196,9 @@ class Guard {
     const MemberFacts& member = survey_.members[index];
     if (!member.host_facts) return;
     const std::string name = member.Label();
-    if (member.salvage.partial) {
-      losses_.push_back({name, fmt::format("The data salvaged from {} is PARTIAL.", name), true});
+    if (member.salvage.partial_report) {
+      losses_.push_back(
+          {name, fmt::format("The data salvaged from {} is PARTIAL.", name), /*is_certain=*/true});
       return;
     }
     const std::optional<salvage::Report>& report = member.salvage.report;
@@ -206,8 +210,8 @@ class Guard {
     const std::int64_t count = CountBeyondKept(index);
     if (count > 0) {
       const std::string writes = Count(static_cast<std::uint64_t>(count), "write");
-      losses_.push_back(
-          {name, fmt::format("Up to {} in the WAL of {} will be lost.", writes, name), true, true});
+      losses_.push_back({name, fmt::format("Up to {} in the WAL of {} will be lost.", writes, name),
+                         /*is_certain=*/true, /*needs_choice=*/true});
     }
     if (!report || report->is_complete() || data.state == DataState::kIntact) return;
     const bool is_compared = count > 0 || kept_.LaterWritesOf(index);
@@ -248,6 +252,7 @@ class Guard {
       if (IsAbandoned(copy)) continue;
       if (copy.history.has_v2_keys) with_v2.push_back(copy.name);
       const auto& kept = newest_.history.auth;
+      // Compares the auth revision first, and then whether auth is enabled.
       if (kept && copy.history.auth > kept) with_users.push_back(copy.name);
     }
     if (const std::string names = Join(with_v2, ", "); !names.empty()) {
@@ -256,13 +261,13 @@ class Guard {
            "The v2 API keys on " + names +
                " will be discarded, because snapshots do not include them. Only `etcd "
                "--force-new-cluster` keeps them.",
-           true, true});
+           /*is_certain=*/true, /*needs_choice=*/true});
     }
     if (const std::string names = Join(with_users, ", "); !names.empty()) {
       losses_.push_back({names,
                          "The latest changes to users, roles or authentication on " + names +
                              " will be discarded, because they were made after the snapshot.",
-                         true, true});
+                         /*is_certain=*/true, /*needs_choice=*/true});
     }
   }
 
@@ -276,7 +281,7 @@ class Guard {
       if (survey_.Works(member)) continue;
       if (!member.host_facts) {
         add(member.Label(), member.is_gone ? "it is gone" : "its host could not be inspected");
-        losses_.back().unreached = i;
+        losses_.back().unreached_member = i;
       } else if (member.host_facts->data.state == DataState::kUnknown) {
         add(member.Label(), "its data cannot be read");
       } else if (!member.host_facts->data.history.log && !member.host_facts->unchecked.empty()) {

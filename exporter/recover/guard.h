@@ -38,8 +38,8 @@ struct Loss {
   std::string text;           // identical for copies that lose the same writes
   bool is_certain = false;    // false if the loss is only possible
   bool needs_choice = false;  // refuse the plan unless the operator chose the source
-  std::optional<std::size_t> unreached = {};  // the member, if its host was not reached
-  bool is_unconfirmed = false;                // the writes are known, but may not be committed
+  std::optional<std::size_t> unreached_member = {};  // set if its host was not reached
+  bool is_unconfirmed = false;  // the writes are known, but may not be committed
 };
 
 // Returns what would or might be lost, including copies that could not be read or compared. For

@@ -21,7 +21,7 @@ bool IsFileDamage(machine::EndCause cause) {
 
 bool HasContainerExited(const machine::InstalledEtcd& etcd) {
   if (!etcd.supervisor) return false;
-  const auto state = etcd.supervisor->Execute(machine::Control::kHasEnded)
+  const auto state = etcd.supervisor->Execute(machine::Control::kDescribeExit)
                          .IgnoreError("the log and the timeout still end the wait");
   return state && !state->empty();
 }

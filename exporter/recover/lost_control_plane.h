@@ -43,7 +43,7 @@ class LostControlPlane {
   struct Node {
     host_files::ChosenVersion chosen;
     host_files::VersionContents contents;
-    std::vector<std::string> replaced = {};
+    std::vector<std::string> replaced = {};  // existing files that differ and will be replaced
   };
 
   Result<host_files::VersionQuery> MakeQuery() const;

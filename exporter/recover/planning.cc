@@ -256,8 +256,8 @@ Result<bool> Planner::TryRebuild() {
   std::erase_if(plan.remarks, [](const Finding& each) { return each.subject == "origin"; });
   WARDEN_ASSIGN_OR_RETURN(const std::string wrong, FindWrongRecord(source, *snapshot));
   if (!wrong.empty() && options_.from_member.empty()) {
-    attempts.database_failure =
-        Refusal(source.name + ": " + wrong, "to use it anyway, add `" + source.choice + "`");
+    attempts.database_failure = Refusal(source.name + ": " + wrong,
+                                        "to use it anyway, add `" + source.selecting_flags + "`");
     return false;
   }
   if (!wrong.empty()) {

@@ -154,7 +154,7 @@ std::string DescribeAction(const ClusterSurvey& survey, const Decision& decision
       decision.to_restore.empty() ? "the cluster" : survey.LabelsOf(decision.to_restore);
   if (decision.strategy == Strategy::kRebuild) {
     const MemberFacts& source = survey.members[decision.source];
-    std::string data = source.salvage.partial ? "PARTIAL data" : "data";
+    std::string data = source.salvage.partial_report ? "PARTIAL data" : "data";
     if (source.salvage.report && IsSalvageable(source.host_facts.value().data))
       data = "salvaged data";
     return fmt::format("Rebuild {} from {}'s {}.", all, source.Label(), data);
@@ -252,7 +252,8 @@ void ApplyGuard(const ClusterSurvey& survey, const Decision& decision,
   bool is_certain = false;
   for (const Loss& loss : FindLosses(survey, decision.kept)) {
     // The findings already mention a former member whose host was not reached.
-    if (loss.unreached && decision.members[*loss.unreached].condition == Condition::kNotMember)
+    if (loss.unreached_member &&
+        decision.members[*loss.unreached_member].condition == Condition::kNotMember)
       continue;
     if (decision.strategy == Strategy::kNone && !loss.is_certain) {
       proposal.findings.emplace_back(loss.text);
@@ -270,7 +271,7 @@ void ApplyGuard(const ClusterSurvey& survey, const Decision& decision,
   }
   if (newer.empty()) return;
   const std::string accept =
-      ", or accept the loss with `" + decision.kept.holders.front().choice + "`";
+      ", or accept the loss with `" + decision.kept.holders.front().selecting_flags + "`";
   const std::string cause = fmt::format("the best plan {} discard newer data in {}",
                                         is_certain ? "would" : "might", Join(newer, ", "));
   proposal.Refuse(Refusal(cause, AdviseOnUnusedWrites(survey).Then(accept)));
@@ -449,7 +450,7 @@ Json ToJson(const Proposal& proposal, const ClusterSurvey& survey, const Decisio
                        {"condition", ConditionName(decision.members[i].condition)},
                        {"why", decision.members[i].why},
                        {"salvage", WriteValue(each.salvage.report)},
-                       {"partial", WriteValue(each.salvage.partial)},
+                       {"partial", WriteValue(each.salvage.partial_report)},
                        {"data", each.host_facts ? DataToJson(each.host_facts->data) : Json()}});
   }
   return {{"way", proposal.strategy},

@@ -83,9 +83,9 @@ struct AgentRequest {
   std::optional<Journal> journal = {};
   Stage stage = Stage::kPrepared;
   restore::UndoStage undo_stage = restore::UndoStage::kStop;
-  std::vector<std::string> ignored = {};
-  mvcc::SamplePoints points = {};  // kSample
-  bool works = false;              // kSample: the member works, so its files change
+  std::vector<std::string> ignored = {};  // the names of checks whose failure is ignored
+  mvcc::SamplePoints points = {};         // kSample
+  bool works = false;                     // kSample: the member is running, so its files change
   bool replaces_good_data = false;
   bool replaces_other_cluster = false;  // the data can belong to another cluster
   bool is_previewed = false;            // kReplace: the operator has seen its plan

@@ -101,7 +101,7 @@ void AddSalvageNotes(const ClusterSurvey& survey, const Decision& decision,
     if (decision.strategy == Strategy::kRebuild && decision.source == i &&
         attempts.has_snapshot()) {
       if (attempts.report) AddRecovered(*attempts.report, proposal);
-      if (attempts.partial) AddPartiallyRecovered(*attempts.partial, proposal);
+      if (attempts.partial_report) AddPartiallyRecovered(*attempts.partial_report, proposal);
     } else if (options.allows_partial && attempts.lacks_base() &&
                decision.strategy >= Strategy::kRebuild) {
       proposal.findings.emplace_back(

@@ -25,14 +25,14 @@ struct SalvageAttempts {
   std::optional<mvcc::HistorySummary> applied = {};
   Members members = {};
   std::optional<salvage::Report> report = {};
-  std::optional<salvage::PartialReport> partial = {};
+  std::optional<salvage::PartialReport> partial_report = {};
 
   std::vector<salvage::Rejection> rejected = {};
   Status log_failure = {};
   Status database_failure = {};
   Status partial_failure = {};
 
-  bool has_snapshot() const { return applied && (partial || log_failure.ok()); }
+  bool has_snapshot() const { return applied && (partial_report || log_failure.ok()); }
   bool lacks_base() const;
   // Why the member's own database was rejected, if it was.
   std::optional<salvage::Flaw> database_flaw() const;

@@ -180,7 +180,7 @@ Status Salvager::RebuildPartially(std::size_t index) {
   member.salvage.partial_failure = report.status();
   if (!report.ok()) return {};
   WARDEN_RETURN_IF_ERROR(Fetch(index));
-  member.salvage.partial = *report;
+  member.salvage.partial_report = *report;
 
   // Partial data is not sampled: a matching record would not imply that earlier ones are present.
   const mvcc::HistorySummary& own = member.host_facts.value().data.history;

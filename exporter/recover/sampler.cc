@@ -24,7 +24,7 @@ Status Sampler::SampleAll(const mvcc::SamplePoints& points) {
         .step = Step::kSample, .points = points, .works = survey.Works(member)};
     WARDEN_ASSIGN_OR_RETURN(auto history, agents_.AskFor<mvcc::HistorySummary>(i, request));
     mvcc::HistorySummary& known = member.host_facts.value().data.history;
-    history.jump = known.jump;
+    history.bump = known.bump;
     known = std::move(history);
     if (member.salvage.applied) member.salvage.applied->samples.entries = known.samples.entries;
     return Status();

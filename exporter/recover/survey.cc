@@ -251,7 +251,8 @@ class Surveyor {
       if (journal->stage == Stage::kUndone) undone.push_back(plan->cluster.id);
       restores.push_back(restore::SuccessorOf(*plan, plan->created));
       if (plan->bump) {
-        SetJump(plan->cluster.id, {plan->RestoredFacts().revision, plan->new_revision()});
+        RecordRevisionBump(plan->cluster.id,
+                           {plan->RestoredFacts().revision, plan->new_revision()});
       }
     }
     std::erase_if(restores, [&](const auto& each) {
@@ -300,14 +301,14 @@ class Surveyor {
     }
   }
 
-  void SetJump(std::uint64_t cluster_id, const mvcc::RevisionJump& jump) {
+  void RecordRevisionBump(std::uint64_t cluster_id, const mvcc::RevisionBump& bump) {
     for (MemberFacts& member : all_) {
       if (member.host_facts && member.host_facts->data.history.cluster_id == cluster_id) {
-        member.host_facts->data.history.jump = jump;
+        member.host_facts->data.history.bump = bump;
       }
     }
     for (BackupState& state : survey_.states) {
-      if (state.history.cluster_id == cluster_id) state.history.jump = jump;
+      if (state.history.cluster_id == cluster_id) state.history.bump = bump;
     }
   }
 

@@ -19,8 +19,8 @@ struct DeletionRequest {
   const config::ClusterConfig& cluster;
   std::string name;                              // an ID or a part of one
   const config::DestinationConfig* destination;  // null: the backup directory
-  std::vector<std::string> ignored;
-  Milliseconds timeout;  // for each destination
+  std::vector<std::string> ignored;              // the names of checks whose failure is ignored
+  Milliseconds timeout;                          // for each destination
 };
 
 struct FailedCheck {

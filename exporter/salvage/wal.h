@@ -45,7 +45,7 @@ struct Wal {
   std::vector<std::unique_ptr<ReadableFile>> files;
   datadir::WalIds ids;
   std::vector<WalEntry> entries;  // ascending, with gaps, without those that a leader replaced
-  std::uint64_t commit = 0;
+  std::uint64_t commit = 0;       // the Raft commit index
   std::uint64_t known_index = 0;  // the highest that is known to have existed
   bool begins_empty = false;      // entry 1 created a cluster without data
   bool is_restored = false;       // it begins with a restore
@@ -58,7 +58,7 @@ struct Wal {
   std::vector<LoggedPut> puts;                 // sorted
   std::set<std::uint64_t> keys_without_value;  // hashes of the keys of puts that keep the value
   std::vector<LeaseEvent> lease_events;        // ascending
-  std::uint64_t last_admission_change = 0;
+  std::uint64_t last_admission_change = 0;     // a Raft index
 
   // All entries with a higher index.
   WalEntries After(std::uint64_t index) const;

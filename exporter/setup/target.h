@@ -35,7 +35,8 @@ enum class IfConfigDenied {
 struct TargetScope {
   ContainerUse containers = ContainerUse::kPublishedPorts;
   bool loads_config = false;  // it loads all clusters of Target::config_file itself
-  bool asks_peers = false;    // the other members can stand in for a stopped local member
+  // Falls back to the other members' endpoints if the local member is stopped.
+  bool asks_peers = false;
   bool uses_local_backups = false;
   std::vector<std::string> host_members = {};  // the member names in --host
   IfConfigDenied if_denied = IfConfigDenied::kFail;

@@ -47,7 +47,7 @@ Status CheckCanSpare(const Look& state, const etcd::Member& member,
   }
   // Mixed versions are expected, because this is how a rolling upgrade proceeds.
   std::set<std::string, std::less<>> ignored = {std::string(kVersionsCheck)};
-  if (request.ignores_members) ignored.emplace(kMembersCheck);
+  if (request.allows_unhealthy_members) ignored.emplace(kMembersCheck);
   return Refuse("the cluster cannot spare " + etcd::Describe(member),
                 FindObstacles(state.view, state.members, member.id), ignored)
       .WithReason(kCannotSpareMember);

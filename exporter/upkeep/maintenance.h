@@ -30,7 +30,7 @@ struct MaintenanceRequest {
 
   // Only for StartMaintenance.
   Milliseconds duration{};
-  bool ignores_members = false;  // other members may be unhealthy while a quorum remains
+  bool allows_unhealthy_members = false;  // other members may be unhealthy while a quorum remains
   // Called once the member can be spared, also in a dry run. A failure ends the wait.
   std::function<Status(const Look&)> ensure_backup = [](const Look&) { return Status(); };
   // Called once the window is open, also in a dry run. May block until monitoring has seen it.

@@ -19,14 +19,14 @@ const ParsedJson& Null() {
 
 }  // namespace
 
-Words Client::Line(const Words& words) const {
+Words Client::Argv(const Words& words) const {
   Words line = prefix_;
   line.insert(line.end(), words.begin(), words.end());
   return line;
 }
 
-std::string Client::Text(const Words& words) const {
-  Words quoted = Line(words);
+std::string Client::ShellLine(const Words& words) const {
+  Words quoted = Argv(words);
   for (std::string& word : quoted) word = ShellWord(word);
   return Join(quoted, " ");
 }
@@ -35,8 +35,8 @@ Result<std::string> Client::Run(const Words& words, const Call& call) const {
   std::string output;
   std::string_view input = call.input;
   Command command;
-  command.argv = Line(words);
-  command.merges_errors = call.keeps_errors;
+  command.argv = Argv(words);
+  command.merges_errors = call.includes_stderr;
   command.source = [&]() -> Result<std::span<const std::byte>> {
     return std::as_bytes(std::span(std::exchange(input, {})));
   };
@@ -50,7 +50,7 @@ Result<std::string> Client::Run(const Words& words, const Call& call) const {
       const Ended ended,
       RunProgram(command, {.at = SystemClock().Steady() + call.limit, .stop = {}}));
   if (ended.succeeded()) return output;
-  const std::string_view error_output = Trim(call.keeps_errors ? output : ended.errors);
+  const std::string_view error_output = Trim(call.includes_stderr ? output : ended.errors);
   if (error_output.empty()) return ended.ToStatus();
   auto lines = Split(error_output, '\n');
   // `kubectl exec` appends this line to the command's own error.

@@ -21,14 +21,14 @@ class Client {
   // `prefix` is the binary and the flags that every call gets.
   explicit Client(Words prefix) : prefix_(std::move(prefix)) {}
 
-  Words Line(const Words& words) const;
+  Words Argv(const Words& words) const;
   // Returns the command line, quoted for a shell.
-  std::string Text(const Words& words) const;
+  std::string ShellLine(const Words& words) const;
 
   struct Call {
     std::string input = {};
     Seconds limit{60};
-    bool keeps_errors = false;  // the output includes stderr
+    bool includes_stderr = false;  // the output includes stderr
   };
   // Returns the output. An error contains the last line of the command's error output. Signals do
   // not interrupt a call, because its effect would then be unknown.

@@ -14,6 +14,7 @@ namespace warden::workload {
 struct EtcdContainer {
   std::string name;
   ParsedJson object;  // as `inspect` prints it
+  // How this etcd is launched, as a helper container needs to know it.
   machine::WorkloadEtcd workload = {};
   machine::InstalledEtcd etcd = {};  // with host paths; `unknown` may be set
   std::string network = {};          // "host", or a network that the members share

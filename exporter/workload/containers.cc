@@ -39,8 +39,9 @@ Words MountOwnBinary(Files& files, const Files::Path& binary) {
   return flags;
 }
 
-// The engines' default networks do not resolve container names.
-bool ResolvesContainerNames(const EtcdContainer& member) {
+// False on the engines' default networks, which do not resolve container names. The host network
+// needs no names, because its members use the host's addresses.
+bool IsOnUserOrHostNetwork(const EtcdContainer& member) {
   return member.network != "bridge" && member.network != "podman" && member.network != "default" &&
          member.network != "slirp4netns" && member.network != "pasta";
 }
@@ -99,7 +100,7 @@ class Containers final : public Workload {
       const std::string name = Files::Path(TextAt(object, "Name")).filename();
       const std::string stopped =
           "it is not running; start this container, or add --destination and --key-file";
-      daemons.push_back({"container/" + name, engine_.Line({"exec", "-i", name, "etcd-warden"}),
+      daemons.push_back({"container/" + name, engine_.Argv({"exec", "-i", name, "etcd-warden"}),
                          At(object, "State/Running") == true ? "" : stopped});
     }
     return daemons;
@@ -113,7 +114,7 @@ class Containers final : public Workload {
       const bool is_running = TextAt(state, "Status") == "running";
       if (is_running && FindInteger(member.object, "RestartCount").value_or(0) == 0) continue;
       machine::EtcdLog log = machine::MakeEtcdLog(ReadLog(TextAt(member.object, "Id")),
-                                                  engine_.Text({"logs", member.name}));
+                                                  engine_.ShellLine({"logs", member.name}));
       // In a crash loop, the container is running for as long as its start script takes.
       if (is_running && !machine::FindEtcdEnd(log.lines)) continue;
       down.push_back({.source = member.workload.source,
@@ -172,7 +173,7 @@ class Containers final : public Workload {
   Result<Helper> StartHelper(const std::string& place, bool /*is_preview*/,
                              const std::stop_token& stop) override {
     const EtcdContainer& member = MemberAt(place);
-    if (const Status refusal = CheckCanBeStarted(member); !refusal.ok()) {
+    if (const Status refusal = CheckSurvivesRestart(member); !refusal.ok()) {
       // Users apply each of these remedies by recreating the container.
       const Remedy warning("recreating a container deletes any data outside its volumes (see ",
                            {"help", {"compose"}}, "). Once the data is safe, ");
@@ -188,7 +189,7 @@ class Containers final : public Workload {
     const auto add = [&words](const char* flag, const std::string& value) {
       if (!value.empty()) words.insert(words.end(), {flag, value});
     };
-    add("--network", ResolvesContainerNames(member) ? member.network : "host");
+    add("--network", IsOnUserOrHostNetwork(member) ? member.network : "host");
     add("--user", "0");
     add("--env", fmt::format("{}={}", kMemberUserVariable, TextAt(member.object, "Config/User")));
     add("--security-opt", "label=disable");
@@ -196,12 +197,12 @@ class Containers final : public Workload {
     add("--env", std::string("TMPDIR=") + kMountedScratch);
     std::ranges::move(MountOwnBinary(files_, binary), std::back_inserter(words));
     words.push_back(TextAt(member.object, "Image"));
-    Helper helper{.command = engine_.Line(words), .etcd = member.workload};
+    Helper helper{.command = engine_.Argv(words), .etcd = member.workload};
     if (member.network != "host")
-      helper.etcd.address = ResolvesContainerNames(member) ? ChooseName(member) : member.published;
-    helper.etcd.stop_command = engine_.Text({"stop", member.name});
-    helper.etcd.start_command = engine_.Text({"start", member.name});
-    helper.etcd.log_command = engine_.Text({"logs", member.name});
+      helper.etcd.address = IsOnUserOrHostNetwork(member) ? ChooseName(member) : member.published;
+    helper.etcd.stop_command = engine_.ShellLine({"stop", member.name});
+    helper.etcd.start_command = engine_.ShellLine({"start", member.name});
+    helper.etcd.log_command = engine_.ShellLine({"logs", member.name});
     return helper;
   }
 
@@ -225,7 +226,7 @@ class Containers final : public Workload {
       case machine::Control::kStart:
         WARDEN_RETURN_IF_ERROR(Start(id));
         return std::string();
-      case machine::Control::kHasEnded:
+      case machine::Control::kDescribeExit:
         return DescribeExit(id);
       default:
         return std::string();
@@ -235,7 +236,7 @@ class Containers final : public Workload {
  private:
   Result<std::string> ReadLog(const std::string& id) const {
     const std::string lines = std::to_string(machine::kLogTailLines);
-    return engine_.Run({"logs", "--timestamps", "--tail", lines, id}, {.keeps_errors = true});
+    return engine_.Run({"logs", "--timestamps", "--tail", lines, id}, {.includes_stderr = true});
   }
 
   Result<ParsedJson> Inspect(const std::string& id) const {
@@ -280,7 +281,7 @@ class Containers final : public Workload {
     return is_unique ? service : member.name;
   }
 
-  Status CheckCanBeStarted(const EtcdContainer& member) const {
+  Status CheckSurvivesRestart(const EtcdContainer& member) const {
     if (At(member.object, "HostConfig/AutoRemove") == true) {
       return {Code::kFailedPrecondition, "stopping the container would delete it",
               "create it without --rm"};
@@ -292,7 +293,7 @@ class Containers final : public Workload {
               "another etcd in the network " + member.network + " also has the name " + own->host,
               "connect the members to a dedicated network"};
     }
-    if (ResolvesContainerNames(member)) return {};
+    if (IsOnUserOrHostNetwork(member)) return {};
     if (cluster_.members.size() > 1) {
       return {Code::kFailedPrecondition,
               "a multi-member cluster on the default bridge network is not supported",

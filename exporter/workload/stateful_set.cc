@@ -119,12 +119,13 @@ class StatefulSet final : public Workload {
       const auto pod =
           ReadPod(kubectl_, replica.name).IgnoreError("the member is reported as unreachable");
       if (!pod || At(StatusOf(*pod, name), "state").contains("running")) continue;
-      down.push_back({.source = replica.place,
-                      .name = replica.name,
-                      .is_running = false,
-                      .state = DescribePodState(*pod, name),
-                      .log = machine::MakeEtcdLog(ReadLog(replica.place, name),
-                                                  kubectl_.Text({"describe", replica.place}))});
+      down.push_back(
+          {.source = replica.place,
+           .name = replica.name,
+           .is_running = false,
+           .state = DescribePodState(*pod, name),
+           .log = machine::MakeEtcdLog(ReadLog(replica.place, name),
+                                       kubectl_.ShellLine({"describe", replica.place}))});
     }
     return down;
   }
@@ -199,9 +200,9 @@ class StatefulSet final : public Workload {
     const std::string own = TextAt(container, "name");
     const std::string setting = own + "=" + ImageOf(container);
     helper.etcd.stop_command =
-        kubectl_.Text({"set", "image", place, setting + std::string(kStopMark)});
-    helper.etcd.start_command = kubectl_.Text({"set", "image", place, setting});
-    helper.etcd.log_command = kubectl_.Text({"logs", place, "-c", own});
+        kubectl_.ShellLine({"set", "image", place, setting + std::string(kStopMark)});
+    helper.etcd.start_command = kubectl_.ShellLine({"set", "image", place, setting});
+    helper.etcd.log_command = kubectl_.ShellLine({"logs", place, "-c", own});
     return helper;
   }
 
@@ -245,7 +246,7 @@ class StatefulSet final : public Workload {
   }
 
   Words ExecIn(const std::string& pod) const {
-    return kubectl_.Line({"exec", "-i", pod, "-c", kAgentContainer, "--", "etcd-warden"});
+    return kubectl_.Argv({"exec", "-i", pod, "-c", kAgentContainer, "--", "etcd-warden"});
   }
 
   // Empty if the pod template has no etcd-warden container.
@@ -284,8 +285,9 @@ class StatefulSet final : public Workload {
     WARDEN_ASSIGN_OR_RETURN(ParsedJson pod, ReadPod(kubectl_, PodNameOf(place)));
     if (pod.is_null()) return MakeMemberPod(object_, PodNameOf(place));
     if (!Owns(pod)) {
-      return Status(Code::kFailedPrecondition, place + " does not belong to the StatefulSet",
-                    fmt::format("find its owner with `{}`", kubectl_.Text({"describe", place})));
+      return Status(
+          Code::kFailedPrecondition, place + " does not belong to the StatefulSet",
+          fmt::format("find its owner with `{}`", kubectl_.ShellLine({"describe", place})));
     }
     if (At(pod, "metadata").contains("deletionTimestamp"))
       return Status(Code::kUnavailable, place + " is being deleted", "wait for its replacement");
@@ -318,9 +320,9 @@ class StatefulSet final : public Workload {
     const std::vector<ParsedJson> claims = MakeMemberClaims(object_, PodNameOf(place));
     // On the wrong node, a hostPath would look like lost data.
     if (claims.empty()) {
-      return Status(Code::kNotFound,
-                    place + " is missing, and no PVC template shows where its data is",
-                    fmt::format("find the cause with `{}`", kubectl_.Text({"describe", Name()})));
+      return Status(
+          Code::kNotFound, place + " is missing, and no PVC template shows where its data is",
+          fmt::format("find the cause with `{}`", kubectl_.ShellLine({"describe", Name()})));
     }
     for (const ParsedJson& claim : claims) {
       const std::string name = TextAt(claim, "metadata/name");
@@ -435,7 +437,8 @@ Result<std::unique_ptr<Workload>> OpenStatefulSet(const StatefulSetOptions& opti
   if (opened->ListReplicas().empty()) {
     return Status(Code::kFailedPrecondition, "the StatefulSet has no pods",
                   "scale it to one pod per member with `" +
-                      kubectl.Text({"scale", "statefulset/" + options.name, "--replicas=N"}) + "`");
+                      kubectl.ShellLine({"scale", "statefulset/" + options.name, "--replicas=N"}) +
+                      "`");
   }
   opened->ReadDaemonsAndServices();
   return std::unique_ptr<Workload>(std::move(opened));

@@ -57,7 +57,7 @@ void AddStoreRanges(const Console& console, const recovery_point::StoreRanges& s
                       {"needs_keys", keys},
                       {"gap_before", range.gap}});
   }
-  add_gap(store.coverage.end);
+  add_gap(store.coverage.end_reason);
   if (!store.failure.ok()) {
     rows.push_back({name, "", "", "", "unknown: " + store.failure.message()});
   } else if (ranges.empty()) {
@@ -66,7 +66,7 @@ void AddStoreRanges(const Console& console, const recovery_point::StoreRanges& s
   json.push_back({{"destination", store.destination.empty() ? Json() : Json(store.destination)},
                   {"error", store.failure.message()},
                   {"ranges", std::move(ranges)},
-                  {"gap_after", store.coverage.end}});
+                  {"gap_after", store.coverage.end_reason}});
 }
 
 int RunBackupRanges(Console& console, const BackupRangesFlags& flags) {

@@ -57,7 +57,7 @@ class MaintenanceCommand {
     WARDEN_ASSIGN_OR_RETURN(request.duration, ParseDuration(flags_.duration).WithContext("--for"));
     if (request.duration < Seconds(1) || request.duration > etcd::kMaintenanceMax)
       return {Code::kInvalidArgument, "--for: must be between 1s and 24h"};
-    request.ignores_members = flags_.Ignores("members");
+    request.allows_unhealthy_members = flags_.Ignores("members");
     request.ensure_backup = [this](const upkeep::Look& cluster_state) {
       return EnsureBackup(cluster_state)
           .AndRemedy("to continue without a backup, add --ignore backup");
@@ -172,8 +172,8 @@ class MaintenanceCommand {
     CommandEnv command(console_);
     WARDEN_ASSIGN_OR_RETURN(const backup::Job job,
                             RunBackupJob(command, backups, request, context_.timeout, env_.stop));
-    // Reboot daemons and playbooks run this command too, so it never uses the reserved disk space.
-    // Only an operator may decide that.
+    // A failed job has `database_bytes` only if it lacked disk space. Reboot daemons and playbooks
+    // run this command too, so it never uses the reserved space. Only an operator may decide that.
     if (job.state == backup::JobState::kFailed && job.database_bytes) {
       return job.failure().AndRemedy(
           {"to use the reserved space, first run ", {"backup take", {"--pin", "1d"}}});

@@ -28,13 +28,14 @@ std::string IdentityFlag::file() const {
 void IdentityFlag::Declare(CLI::App& app) {
   app_ = &app;
   DeclareKeyFile(app);
-  // Not an alias in spelling.cc, because a file given this way is never used to authenticate.
+  // --identity only decrypts, whereas --key-file also verifies signatures. It therefore cannot be
+  // an alias of --key-file in spelling.cc.
   app.add_option("--identity", file_)->each(PreloadKeyFile)->type_name("FILE")->group("");
 }
 
-offsite::FetchOptions IdentityFlag::ForFetch(bool accepts_unproven) const {
+offsite::FetchOptions IdentityFlag::ForFetch(bool accepts_unverified) const {
   return {.identity_file = file(),
-          .unproven = accepts_unproven ? offsite::Unproven::kAccept : offsite::Unproven::kRefuse};
+          .unproven = accepts_unverified ? offsite::Unproven::kAccept : offsite::Unproven::kRefuse};
 }
 
 std::string DropLeadingZeros(std::string number) {
@@ -80,7 +81,7 @@ void MomentFlags::Declare(CLI::App& app, const std::string& action) {
 void ReadFlags::Declare(CLI::App& app, const std::string& action) {
   moment_.Declare(app, action);
   config_.Declare(app);
-  DeclareDestination(app, from_, unproven_);
+  DeclareDestination(app, destination_, accepts_unverified_);
   identity_.Declare(app);
 }
 
@@ -91,15 +92,15 @@ Result<recovery_point::RecoveryPoint> ReadFlags::Open(const std::string& name, C
   recovery_point::Request request{
       .source = name,
       .target = use.with_target ? moment_.target() : recovery_point::RecoveryTarget(),
-      .destination = from_,
-      .fetch = identity_.ForFetch(unproven_),
+      .destination = destination_,
+      .fetch = identity_.ForFetch(accepts_unverified_),
       .is_plain_file = !recovery_point::NamesBackup(name) || is_file,
       .opens_keys = use.opens_keys};
   if (request.is_plain_file) return recovery_point::Open(request, command.env());
   WARDEN_RETURN_IF_ERROR(moment_.Check());
   WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config_.Load(command.console()));
   WARDEN_ASSIGN_OR_RETURN(request.cluster, BackupCluster(*config, config_.cluster()));
-  if (from_.empty()) return recovery_point::Open(request, command.env());
+  if (destination_.empty()) return recovery_point::Open(request, command.env());
   const Interruption interruption;  // so that Ctrl-C removes the downloads
   return recovery_point::Open(request, command.env(interruption.token()));
 }

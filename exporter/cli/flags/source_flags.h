@@ -18,7 +18,7 @@ class IdentityFlag {
   void Declare(CLI::App& app);
   // Empty if no given file has a private key.
   std::string file() const;
-  offsite::FetchOptions ForFetch(bool accepts_unproven = false) const;
+  offsite::FetchOptions ForFetch(bool accepts_unverified = false) const;
 
  private:
   const CLI::App* app_ = nullptr;
@@ -47,13 +47,15 @@ class ReadFlags {
 
   struct Use {
     bool with_target = true;
+    // Whether the command reads the snapshot's records. Unrelated to encryption keys.
     bool opens_keys = true;
   };
   // `name` is a file, a backup ID or "latest". An existing file takes precedence. kInvalidArgument
   // indicates a usage error.
   Result<recovery_point::RecoveryPoint> Open(const std::string& name, CommandEnv& command,
                                              const Use& use) const;
-  // Like Open, but also resolves the revision. The digest is computed while the caller reads keys.
+  // Like Open, but also resolves the revision. The snapshot's digest is computed in the background,
+  // so the caller must call CheckDigest() on the snapshot before it trusts what it has read.
   Result<history::State> OpenState(const std::string& name, CommandEnv& command,
                                    const Use& use) const;
 
@@ -63,8 +65,8 @@ class ReadFlags {
 
   MomentFlags moment_;
   ConfigFlags config_;
-  std::string from_;
-  bool unproven_ = false;
+  std::string destination_;
+  bool accepts_unverified_ = false;
   IdentityFlag identity_;
 };
 

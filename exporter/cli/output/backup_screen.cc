@@ -170,7 +170,8 @@ std::string FormatBackupList(const Console& console, const BackupListing& listin
               .rows = {}};
   for (const backup::Manifest& backup : listing.backups) {
     table.rows.push_back(ToBackupRow(console, listing, backup, now));
-    // Otherwise the note would push the trigger of every backup onto a second line.
+    // A note widens the table, so STORED may be dropped on a narrow terminal. Otherwise TRIGGER
+    // would wrap onto a second line in every row.
     if (IsManualBackup(backup) && !backup.notes.empty() && !console.is_verbose)
       table.optional = {"STORED"};
   }

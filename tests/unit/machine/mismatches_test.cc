@@ -29,7 +29,7 @@ class MismatchesTest : public ::testing::Test {
       list.push_back({.id = i + 1, .name = fmt::format("m{}", i + 1), .peer_urls = {UrlOf(i)}});
     for (std::size_t i = 0; i < setups_.size(); ++i) {
       setups_[i] = {.source = "etcd.service",
-                    .addresses = {{fmt::format("10.0.0.{}", i + 1), true}},
+                    .is_local_by_address = {{fmt::format("10.0.0.{}", i + 1), true}},
                     .binary = "/usr/bin/etcd",
                     .version = "3.5.21",
                     .stored = {i + 1, 0xA, list, "3.5.0", false, true}};
@@ -104,32 +104,32 @@ TEST_F(MismatchesTest, ForwardedStaleAndMovedUrlsAreNoOutage) {
   EXPECT_TRUE(MismatchesOf(1).empty());
 
   SetPeerUrls(2, "http://10.0.9.3:2380");
-  setups_[2].addresses = {{"10.0.0.3", false}, {"10.0.9.3", true}};
+  setups_[2].is_local_by_address = {{"10.0.0.3", false}, {"10.0.9.3", true}};
   members_[2].accepts_peers = false;
   EXPECT_TRUE(MismatchesOf(2).empty());
 }
 
 TEST_F(MismatchesTest, AMissingAddressIsAnOutageOnlyIfEtcdFailedToBindIt) {
   members_[0].is_running = false;
-  setups_[0].addresses["10.0.0.1"] = false;
+  setups_[0].is_local_by_address["10.0.0.1"] = false;
   EXPECT_EQ(OnlyMismatchOf(0).effect, MismatchEffect::kPossible);
-  setups_[0].end = EtcdEnd{EndCause::kAddressMissing, "bind"};
+  setups_[0].failure = EtcdEnd{EndCause::kAddressMissing, "bind"};
   EXPECT_EQ(OnlyMismatchOf(0).effect, MismatchEffect::kOutage);
 }
 
 TEST_F(MismatchesTest, AnOldErrorIsNotStatedAsAPresentFact) {
   EtcdSetup& setup = setups_[0];
-  setup.end = EtcdEnd{EndCause::kAddressMissing,
-                      "listen tcp 10.0.0.1:2380: bind: cannot assign requested address"};
+  setup.failure = EtcdEnd{EndCause::kAddressMissing,
+                          "listen tcp 10.0.0.1:2380: bind: cannot assign requested address"};
   const InstalledEtcd etcd{.source = "etcd.service"};
-  setup.outdated_end = DescribeOutdatedEnd(etcd, setup, Env{});
+  setup.resolved_failure = DescribeOutdatedEnd(etcd, setup, Env{});
   const DownEtcd down{.source = etcd.source, .is_running = false, .setup = setup};
   const Finding finding = ExplainDownEtcd(down).value().finding;
   EXPECT_TRUE(HasParts(finding.found + finding.advice.Format(),
                        {"has this address now", "network-online.target"}));
   EXPECT_EQ(finding.found.find("does not have"), std::string::npos);
 
-  setup.addresses["10.0.0.1"] = false;
+  setup.is_local_by_address["10.0.0.1"] = false;
   EXPECT_TRUE(DescribeOutdatedEnd(etcd, setup, Env{}).ok());
 }
 

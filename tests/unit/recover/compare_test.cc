@@ -53,7 +53,7 @@ TEST(Compare, AccountsForARevisionBump) {
   const Writes all = Continue({}, 1, 10);
   mvcc::HistorySummary raised = SummaryOf(First(all, 4), 0xB, false);
   raised.revision = 1003;
-  raised.jump = {.from = 5, .to = 1000};
+  raised.bump = {.from = 5, .to = 1000};
   EXPECT_EQ(Compare(raised, BackupOf(all)), Relation::kDiverged);
   EXPECT_EQ(mvcc::CountMissing(raised, BackupOf(all)), 6);
   EXPECT_EQ(mvcc::CountMissing(BackupOf(First(all, 2)), raised), 5);

@@ -236,7 +236,7 @@ TEST_F(DecideTest, AnUnreachableHostMustBeDeclaredGoneAndMustNotListen) {
   EXPECT_EQ(Choose(), "rebuild");
   EXPECT_EQ(decision().to_restore, (Indexes{1, 2}));
   ASSERT_EQ(outcome_.losses.size(), 1U);
-  EXPECT_EQ(outcome_.losses[0].unreached, 0U);
+  EXPECT_EQ(outcome_.losses[0].unreached_member, 0U);
   EXPECT_FALSE(outcome_.losses[0].is_certain);
   Survey().members[2].view.listening = {"http://a"};
   EXPECT_EQ(Choose(), "none");

@@ -234,7 +234,7 @@ TEST_F(ProposalTest, RevisionsThatARestoreMayHaveSkippedAreNotCounted) {
   restored.compacted = 1000;
   restored.revision = 1003;
   ExpectScreen("unknown-revision-bump", survey, {.from_member = "a"});
-  restored.jump = {11, 1000};
+  restored.bump = {11, 1000};
   ExpectScreen("known-revision-bump", survey, {.from_member = "a"});
 }
 

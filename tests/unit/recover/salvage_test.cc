@@ -84,7 +84,7 @@ TEST_F(SalvageChoiceTest, PartialDataNeedsTheFlagAndYieldsToVerifiedData) {
 
   world_.states = {{First(all_, 5)}};
   Choose({.allows_partial = true});
-  EXPECT_FALSE(attempts().partial);
+  EXPECT_FALSE(attempts().partial_report);
   EXPECT_EQ(Choose({.from_member = "a", .allows_partial = true}), "rebuild");
   EXPECT_EQ(std::ranges::count(Losses(), "backup B0", &Loss::copy), 1);
 }

@@ -84,7 +84,7 @@ void SalvageInWorld(const ModelMember& member, bool is_partial, MemberFacts& fac
   const MemberData& data = facts.host_facts.value().data;
   SalvageAttempts& attempts = facts.salvage;
   if (is_partial) {
-    attempts.partial.emplace();
+    attempts.partial_report.emplace();
     attempts.applied = {.cluster_id = member.cluster_id, .revision = std::ssize(member.log) + 1};
     return;
   }

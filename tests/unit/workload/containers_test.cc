@@ -73,7 +73,8 @@ TEST_F(ContainersTest, OnlyAnExitOrANewCrashLoopEndsAStart) {
   const auto containers = Open();
   const auto has_ended = [&](const std::string& status, int restarts) {
     SetState(status, restarts);
-    const auto state = containers->Execute(machine::Control::kHasEnded, "container/a", false, {});
+    const auto state =
+        containers->Execute(machine::Control::kDescribeExit, "container/a", false, {});
     return state.ok() && !state->empty();
   };
   SetState("restarting", 40);
