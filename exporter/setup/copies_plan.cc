@@ -284,7 +284,7 @@ Status ReadEarlierSettings(Files& files, InitOptions& options, const Deadline& d
   WARDEN_ASSIGN_OR_RETURN(const PlannedDestination planned,
                           OpenPlannedDestination(files, options, remote));
   const Result<offsite::SavedSettings> saved =
-      ReadDestinationSettings({.place = remote,
+      ReadDestinationSettings({.location = remote,
                                .key_file = options.key_file,
                                .cluster = options.cluster.name,
                                .directory = planned.scratch->path(),
