@@ -123,7 +123,7 @@ class KeyPrinter {
 };
 
 // The name of a whole backup lacks its revision, which the manifest has. A state from the archive
-// names its own revision, and its manifest is that of the base.
+// already names its revision, and has the manifest of its base.
 std::string NameWithRevision(const history::State& state) {
   const recovery_point::Location& location = state.point.location;
   const auto& manifest = location.manifest;
