@@ -7,6 +7,7 @@
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/recover/distribution_steps.h"
+#include "exporter/recover/proposal.h"
 #include "exporter/remote/connection.h"
 
 namespace warden::recover {
@@ -288,20 +289,10 @@ class Assigner {
     return AdviseOnEmptyHost(member).Then("; " + wrong_host);
   }
 
-  // The cause is on this host, so it is reported once, and says nothing about any member.
-  void RefuseWithoutSsh(const Status& failure) {
-    const auto is_same = [](const Status& each) { return each.Is(remote::kSshMissing); };
-    if (std::ranges::any_of(decision_.blockers, is_same)) return;
-    decision_.blockers.push_back(
-        failure.WithContext("the other hosts cannot be inspected")
-            .WithRemedy(Remedy("add --no-ssh to get the commands for each host instead, or ")
-                            .Then(failure.remedy())));
-  }
-
   void RefuseUnknown(std::size_t i, const Remedy& remedy) {
     const MemberFacts& member = members_[i];
     if (member.failure.Is(remote::kSshMissing)) {
-      RefuseWithoutSsh(member.failure);
+      AddMissingSsh(member.failure, decision_.blockers);
     } else if (!member.host_facts) {
       Status unknown = member.failure.WithContext("the state of " + member.Label() + " is unknown");
       if (!survey_.has_workload) unknown = unknown.AndRemedy(AdviseOnHost(member, remedy));

@@ -10,6 +10,7 @@
 #include "exporter/machine/preflight.h"
 #include "exporter/recover/planning.h"
 #include "exporter/recover/stages.h"
+#include "exporter/remote/connection.h"
 
 namespace warden::recover {
 namespace {
@@ -114,6 +115,11 @@ Result<Indexes> DryRunAllStrategies(AgentPool& agents, const Decision& decision,
 void AddReadiness(const ClusterSurvey& survey, const Indexes& members, Proposal& proposal) {
   for (const std::size_t i : members) {
     const MemberFacts& member = survey.members[i];
+    if (member.failure.Is(remote::kSshMissing)) {
+      AddMissingSsh(member.failure, proposal.blockers);
+      proposal.readiness.push_back({member.Label() + ": cannot be reached without ssh", false});
+      continue;
+    }
     const Status unreached = ExplainUnreached(survey, member);
     std::set<std::string> reported;  // one problem can block several strategies
     const Readiness ready =
@@ -137,8 +143,13 @@ void AddReadiness(const ClusterSurvey& survey, const Indexes& members, Proposal&
     proposal.readiness.push_back({fmt::format("{}: {}", member.Label(), result), failed.empty()});
   }
   std::ranges::sort(proposal.readiness, {}, &ReadinessLine::text);
-  if (!proposal.blockers.empty())
-    proposal.action = "The cluster is healthy, but a recovery would fail.";
+  if (proposal.blockers.empty()) return;
+  const bool lacks_only_ssh =
+      proposal.blockers.size() == 1 && proposal.blockers.front().Is(remote::kSshMissing);
+  proposal.action = lacks_only_ssh
+                        ? "The cluster is healthy. A recovery would need ssh on this host, or "
+                          "manual steps on the others."
+                        : "The cluster is healthy, but a recovery would fail.";
 }
 
 }  // namespace warden::recover

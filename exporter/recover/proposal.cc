@@ -12,6 +12,7 @@
 #include "exporter/recover/host_comparison.h"
 #include "exporter/recover/non_members.h"
 #include "exporter/recover/salvage_notes.h"
+#include "exporter/remote/connection.h"
 #include "exporter/upkeep/guard.h"
 
 namespace warden::recover {
@@ -113,7 +114,11 @@ void AddFindings(const ClusterSurvey& survey, const Decision& decision, Proposal
     } else if (condition == Condition::kLost) {
       add(name + ": " + decision.members[i].why);
     } else if (condition == Condition::kWorking && !member.host_facts) {
-      add_failure(name + " is healthy, but its host was not inspected: ", member.failure);
+      if (member.failure.Is(remote::kSshMissing)) {
+        add(name + " is healthy, but its host was not inspected: " + member.failure.cause());
+      } else {
+        add_failure(name + " is healthy, but its host was not inspected: ", member.failure);
+      }
     } else if (condition == Condition::kGone && can_remove) {
       add({name + " is marked as gone but is still a member; ",
            {"member remove", {name}},
@@ -403,6 +408,15 @@ Proposal Propose(const ClusterSurvey& survey, const Decision& decision,
                           "no backups are known; specify them with --config.file or --destination."
                         : "Nothing is wrong.";
   return proposal;
+}
+
+void AddMissingSsh(const Status& failure, std::vector<Status>& blockers) {
+  const auto is_same = [](const Status& each) { return each.Is(remote::kSshMissing); };
+  if (std::ranges::any_of(blockers, is_same)) return;
+  blockers.push_back(
+      failure.WithContext("the other hosts cannot be inspected")
+          .WithRemedy(Remedy("add --no-ssh to get the commands for each host instead, or ")
+                          .Then(failure.remedy())));
 }
 
 Status ExplainUnreached(const ClusterSurvey& survey, const MemberFacts& member) {

@@ -59,6 +59,9 @@ void AddPlan(const restore::Plan& plan, Proposal& proposal);
 
 Status ExplainUnreached(const ClusterSurvey& survey, const MemberFacts& member);
 
+// Adds a blocker for a missing ssh, unless there is one. It concerns this host, and no member.
+void AddMissingSsh(const Status& failure, std::vector<Status>& blockers);
+
 // Formats the proposal as lines of text, without the table, blockers and next steps.
 std::vector<std::string> Describe(const Proposal& proposal, const CommandPrinter& printer);
 Json ToJson(const Proposal& proposal, const ClusterSurvey& survey, const Decision& decision,

@@ -322,6 +322,8 @@ int RunRecovery(Console& console, recover::Options requested, const ConnectionFl
   command_options.is_undo ? recovery.ProposeUndo() : recovery.ProposeRecovery();
   const std::string plan = FormatProposal(recovery.proposal(), 0, console.printer);
   text << FormatProposal(recovery.proposal(), console.columns, console.printer) << std::flush;
+  if (console.is_screen() && !recovery.proposal().readiness.empty())
+    text << "\nTo preview a restore from a backup, add --from latest.\n";
   Json json = recovery.ProposalJson();
   Status done = recovery.CheckNoBlockers();
   if (recovery.proposal().changes() && options.is_preview) {

@@ -208,6 +208,18 @@ TEST_F(ProposalTest, AMissingSshIsReportedOnceAndBlamesNoHost) {
   EXPECT_FALSE(outcome_.proposal.changes());
 }
 
+TEST_F(ProposalTest, ADryRunWithoutSshHasOneBlocker) {
+  ClusterSurvey survey = Observe(world_);
+  survey.members[0].readiness.emplace();
+  survey.members[1].failure = survey.members[2].failure =
+      Refusal("no ssh").WithReason(remote::kSshMissing);
+  Proposal proposal;
+  AddReadiness(survey, {0, 1, 2}, proposal);
+  EXPECT_EQ(proposal.blockers.size(), 1U);
+  EXPECT_EQ(std::ranges::count(proposal.readiness, false, &ReadinessLine::is_ready), 2);
+  EXPECT_NE(TextOf(proposal).find("--no-ssh"), std::string::npos);
+}
+
 TEST_F(ProposalTest, AFailedDryRunIsNotReportedAsReady) {
   ClusterSurvey survey = Observe(world_);
   survey.members[0].readiness.emplace();
