@@ -318,9 +318,8 @@ Status Program::Complaint(const std::string& words) const {
   std::string complaint = words;
   if (!unknown.empty() && (is_group || words.find(unknown.front()) != std::string::npos)) {
     complaint = DescribeUnknown(unknown, is_group);
-    // On its own, the key or ID after `restore` would look like the name of a command.
-    if (is_group && chosen->get_name() == "restore" && !unknown.front().starts_with('-'))
-      complaint = "unknown command: restore " + unknown.front();
+    if (is_group && chosen != &root_ && !unknown.front().starts_with('-'))
+      complaint = fmt::format("`{}` has no subcommand {}", chosen->get_name(), unknown.front());
     if (chosen->get_name() == "fetch" && NamesOutputFile(unknown.front())) {
       return {Code::kInvalidArgument, complaint,
               "a backup is downloaded into the backup directory; `etcd-warden backup show "

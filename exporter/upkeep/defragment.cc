@@ -94,9 +94,11 @@ class Work {
   Result<Defragmented> DefragmentOne(const MemberSpace& space) {
     const std::string what = "defragment " + etcd::Describe(space.member);
     // etcd counts the pages that a compaction has freed only after later writes.
-    context_.env.progress.Step(what + ": " + FormatBytes(space.file_bytes) +
-                               ", of which at least " + FormatBytes(space.free_bytes) +
-                               " are free");
+    const std::string reclaimable =
+        space.free_bytes == 0
+            ? ""
+            : ", of which at least " + FormatBytes(space.free_bytes) + " are free";
+    context_.env.progress.Step(what + ": " + FormatBytes(space.file_bytes) + reclaimable);
     const SteadyTime started = context_.env.clock.Steady();
     const auto error =
         context_.upkeep.Defragment(space.endpoint, context_.env.After(context_.call_timeout));

@@ -180,6 +180,8 @@ class Screens(ArchiveTest):
         self.assertRegex(self.look_at("status --verbose", "0"), r"for the archive +succeeded")
         self.assertIn(warden.backups()[0]["id"], self.look_at("backup verify latest", "0"))
         self.assertRegex(self.look_at("members", "0"), r"leader is (?!UNKNOWN)")
+        self.assertIn("drill", self.look_at("backup verify", "0"))
+        self.assertIn("--deleted", self.look_at("status --verbose", "0"))
         self.assertIn("No alarms", self.look_at("alarm list", "0"))
         diff = self.look_at(f"snapshot diff {warden.backups()[0]['id']} latest --keys", "0")
         self.assertNotRegex(" ".join(diff.split()), r"revision \d+ of revision")

@@ -85,7 +85,7 @@ std::string FormatRecentJobs(const std::vector<backup::Job>& jobs, std::size_t c
 
 std::string FormatRecentIncidents(const std::vector<diagnosis::Incident>& incidents,
                                   std::size_t columns) {
-  if (incidents.empty()) return "No incidents are recorded.\n";
+  if (incidents.empty()) return "No cluster incidents are recorded.\n";
   Table table{.header = {"BEGAN", "LASTED", "INCIDENT"}, .rows = {}};
   for (auto each = incidents.rbegin(); each != incidents.rend(); ++each) {
     if (table.rows.size() == kRecentRows) break;
@@ -94,7 +94,7 @@ std::string FormatRecentIncidents(const std::vector<diagnosis::Incident>& incide
                           each->ended ? Span(*each->ended - each->began) : "no end recorded",
                           ToSingleLine(each->worst.found, 2000)});
   }
-  return "Recent incidents:\n" + FormatColumns(table, columns);
+  return "Recent cluster incidents:\n" + FormatColumns(table, columns);
 }
 
 }  // namespace
@@ -133,7 +133,10 @@ std::string FormatRecentActivity(const DaemonActivity& activity, const Console& 
       activity.incidents.ok()
           ? FormatRecentIncidents(*activity.incidents, columns)
           : "The incidents are UNKNOWN: " + activity.incidents.error().cause() + "\n";
-  return "\n" + FormatRecentJobs(activity.jobs, columns) + "\n" + incidents;
+  // The key commands call a group of deletions an incident too.
+  const Remedy deletions("Deleted keys are listed by ", {"keys history", {"--deleted"}}, ".\n");
+  return "\n" + FormatRecentJobs(activity.jobs, columns) + "\n" + incidents +
+         deletions.Format(console.printer);
 }
 
 }  // namespace warden::cli

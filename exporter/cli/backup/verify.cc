@@ -109,6 +109,10 @@ int ReportVerified(Console& console, const BackupVerifyFlags& flags, std::vector
   if (intact > 0) rows.insert(rows.begin(), {"backups", Count(intact, "file"), "ok"});
   if (!rows.empty()) console.out << "\n";
   PrintTable(console, {{"CHECKED", "SIZE", "RESULT"}, rows});
+  if (is_ok && !rows.empty()) {
+    const Remedy next("This checks the files. To test a restore with a real etcd, run ", {"drill"});
+    console.out << "\n" << next.Format(console.printer) << ".\n";
+  }
   return exit_code;
 }
 

@@ -174,8 +174,14 @@ std::string FormatError(const Status& status, const CommandPrinter& printer) {
 }
 
 int Fail(Console& console, int exit_code, const Status& status) {
-  Note(console, FormatError(status, console.printer));
-  if (status.Is(kAccessDenied) && !IsRoot()) console.err << "hint: run the command with sudo\n";
+  if (!status.Is(kAccessDenied) || IsRoot()) {
+    Note(console, FormatError(status, console.printer));
+    return exit_code;
+  }
+  // sudo is nearly always the answer, so it comes before the error's own hint.
+  Note(console, FormatError(status.WithRemedy("run the command with sudo"), console.printer));
+  if (!status.remedy().empty())
+    console.err << "hint: " << status.remedy().Format(console.printer) << "\n";
   return exit_code;
 }
 

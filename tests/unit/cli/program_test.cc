@@ -138,15 +138,11 @@ TEST(Program, SuggestsWhatWasMeant) {
 
 TEST(Program, ExplainsTasksThatHaveNoCommand) {
   const std::pair<std::vector<std::string>, std::string> guesses[] = {
-      {{"jobs"}, "status --verbose"},
-      {{"get", "events"}, "status --verbose"},
-      {{"backup", "logs"}, "status --verbose"},
-      {{"backup", "schedule"}, "backup list"},
-      {{"compact"}, "--compact-after"},
-      {{"get", "/some/key"}, "etcdctl"},
-      {{"config", "set", "x", "1"}, "reload"},
-      {{"alerts", "test"}, "amtool"},
-      {{"restore", "/k"}, "command: restore /k"},
+      {{"jobs"}, "status --verbose"},           {{"get", "events"}, "status --verbose"},
+      {{"backup", "logs"}, "status --verbose"}, {{"backup", "schedule"}, "backup list"},
+      {{"compact"}, "--compact-after"},         {{"get", "/some/key"}, "etcdctl"},
+      {{"config", "set", "x", "1"}, "reload"},  {{"alerts", "test"}, "amtool"},
+      {{"restore", "/k"}, "no subcommand /k"},
   };
   for (const auto& [words, named] : guesses) {
     const Finished finished = RunWords(words);
