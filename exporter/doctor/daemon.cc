@@ -161,7 +161,10 @@ Finding JudgeWebhook(std::string_view metrics, WallTime now) {
     check.found = Join(found, "; ");
     check.advice = "check the daemon's log and the runbook for " + Join(alerts, ", ");
   } else if (never) {
-    check.found = "Alertmanager can request backups; no heartbeat has arrived yet";
+    check.severity = Severity::kNotChecked;
+    check.found = "no heartbeat has arrived from Alertmanager yet, so alerts may reach nobody";
+    check.advice =
+        Remedy("to connect Prometheus and Alertmanager, see ", {"help", {"getting-started"}});
   } else {
     check.found =
         "Alertmanager can request backups; the last heartbeat arrived " + Relative(heartbeat, now);
@@ -196,14 +199,14 @@ Finding JudgePodWebhook(std::string_view metrics, bool has_replicas, WallTime no
   const WallTime heartbeat = TimeOf(metrics, kHeartbeatMetric);
   if (now - heartbeat <= health::kHeartbeatMax) return check;
   // At that time no heartbeat was overdue, so any warning is about rejected alerts.
-  if (JudgeWebhook(metrics, heartbeat).severity != Severity::kOk) return check;
+  if (JudgeWebhook(metrics, heartbeat).severity >= Severity::kWarning) return check;
 
   check.advice =
       "check the alertmanagerConfig.enabled, prometheusRule.enabled and monitoring.labels chart "
       "values";
-  if (check.severity == Severity::kOk) check.found = "no heartbeat has arrived yet";
-  if (check.severity == Severity::kOk || has_replicas) check.severity = Severity::kNotChecked;
+  if (check.severity == Severity::kNotChecked) check.found = "no heartbeat has arrived yet";
   if (has_replicas) {
+    check.severity = Severity::kNotChecked;
     check.advice = Remedy("Alertmanager sends it to only one replica. If no pod receives it, ")
                        .Then(check.advice);
   }

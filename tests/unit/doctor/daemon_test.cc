@@ -30,7 +30,7 @@ TEST(DaemonCheck, IsContentWhileAlertsGetThrough) {
   EXPECT_EQ(well.severity, Severity::kOk);
   EXPECT_TRUE(testing::HasParts(well.found, {"4 min"}));
   const Finding young = JudgeWebhook(Metrics("0\n", At(Seconds(240))), kAsked);
-  EXPECT_EQ(young.severity, Severity::kOk);
+  EXPECT_EQ(young.severity, Severity::kNotChecked) << "nothing shows that alerts arrive";
 }
 
 TEST(DaemonCheck, MissesTheHeartbeat) {
