@@ -64,8 +64,8 @@ constexpr auto kOtherCommands = std::to_array<OtherCommand>({
     {"events|event|jobs|incidents|backup jobs|backup events|backup log|backup logs",
      "`etcd-warden status --verbose` lists the recent jobs and incidents"},
     {"history",
-     "`etcd-warden status --verbose` lists the recent jobs and incidents, and `etcd-warden keys "
-     "history` the changes to keys"},
+     "`etcd-warden keys history KEY` lists the changes to a key, and `etcd-warden status "
+     "--verbose` the recent jobs and incidents"},
     {"log|logs",
      "`etcd-warden status --verbose` lists the recent jobs and incidents; the service's full log "
      "is in `journalctl -u etcd-warden`"},

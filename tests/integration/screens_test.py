@@ -186,6 +186,9 @@ class Screens(ArchiveTest):
         diff = self.look_at(f"snapshot diff {warden.backups()[0]['id']} latest --keys", "0")
         self.assertNotRegex(" ".join(diff.split()), r"revision \d+ of revision")
 
+        history = self.look_at("keys history /shop/cart", "0")
+        [show] = re.findall(r"(?m)^  etcd-warden (keys show .*)", history)
+        self.assertTrue(self.look_at(show, "0").endswith("1\n"))
         self.look_at("keys restore /shop/cart --changed", "2")
         preview = self.look_at("keys restore /shop/cart", "0")
         self.assertEqual("", self.etcd.etcdctl("get", "/shop/", "--prefix").strip())

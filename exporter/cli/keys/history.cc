@@ -74,11 +74,15 @@ std::int64_t FindPreviousVersion(const std::vector<history::Event>& events) {
 void SuggestRestore(Console& console, const KeysHistoryFlags& flags,
                     const std::vector<history::Event>& events) {
   if (events.empty() || flags.format.format() == Format::kJson) return;
-  const std::string command =
-      FormatRestoreCommand(console, flags, events.back().key, FindPreviousVersion(events));
+  const std::string& key = events.back().key;
+  const std::int64_t revision = FindPreviousVersion(events);
+  const std::string command = FormatRestoreCommand(console, flags, key, revision);
   if (command.empty()) return;
   if (console.is_screen()) {
-    console.out << "\nTo preview restoring a version, pass its revision:\n  " << command << "\n";
+    Invocation show{"keys show", {key, "--at-revision", std::to_string(revision)}};
+    for (const std::string& word : flags.past.Arguments()) show.arguments.push_back(word);
+    console.out << "\nTo see a version or preview restoring it, pass its revision:\n  "
+                << console.printer(show) << "\n  " << command << "\n";
   } else {
     // Scripts read the table from stdout.
     Note(console, "to preview restoring a version, pass its revision: `" + command + "`");
