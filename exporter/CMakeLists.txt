@@ -417,7 +417,7 @@ add_dependencies(warden_app warden_revision)
 warden_module(cli
   LAYER faces
   USES app archive backup base config datadir diagnosis doctor drill etcd health history host_files http keys kubernetes machine manual metrics
-       mvcc offsite recover recovery_point restore salvage setup snapshot upkeep workload
+       mvcc offsite recover recovery_point remote restore salvage setup snapshot upkeep workload
   SOURCES backup/adopt.cc backup/assemble.cc backup/drill.cc backup/list.cc backup/offsite.cc backup/pin.cc
           backup/activity.cc backup/unknown_backup.cc
           backup/prune.cc backup/ranges.cc backup/release.cc backup/show.cc backup/take.cc backup/verify.cc

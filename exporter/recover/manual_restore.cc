@@ -160,7 +160,8 @@ Status ProposeManualRestore(const ClusterSurvey& survey, const Decision& decisio
   const std::string hosts = survey.LabelsOf(others);
   proposal.strategy = kManualStrategy;
   proposal.directory = directory.string();
-  proposal.action += " This command only writes the files and prints the steps for each host.";
+  proposal.action +=
+      " Carrying out this plan only writes the files and prints the steps for each host.";
   proposal.risks.emplace_back(
       "The data on " + hosts +
       " was not inspected. First run this command with --dry-run there. If most members have "

@@ -19,6 +19,7 @@
 #include "exporter/recover/daemon_agent.h"
 #include "exporter/recover/daemon_store.h"
 #include "exporter/recover/recovery.h"
+#include "exporter/remote/connection.h"
 #include "exporter/restore/run/preflight.h"
 #include "exporter/salvage/salvage.h"
 #include "exporter/workload/containers.h"
@@ -322,8 +323,13 @@ int RunRecovery(Console& console, recover::Options requested, const ConnectionFl
   command_options.is_undo ? recovery.ProposeUndo() : recovery.ProposeRecovery();
   const std::string plan = FormatProposal(recovery.proposal(), 0, console.printer);
   text << FormatProposal(recovery.proposal(), console.columns, console.printer) << std::flush;
-  if (console.is_screen() && !recovery.proposal().readiness.empty())
-    text << "\nTo preview a restore from a backup, add --from latest.\n";
+  if (console.is_screen() && !recovery.proposal().readiness.empty()) {
+    const bool lacks_ssh =
+        std::ranges::any_of(recovery.proposal().blockers,
+                            [](const Status& each) { return each.Is(remote::kSshMissing); });
+    text << "\nTo preview a restore from a backup, add --from latest"
+         << (lacks_ssh ? " --no-ssh" : "") << ".\n";
+  }
   Json json = recovery.ProposalJson();
   Status done = recovery.CheckNoBlockers();
   if (recovery.proposal().changes() && options.is_preview) {
