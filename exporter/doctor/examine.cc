@@ -30,6 +30,7 @@
 #include "exporter/host_files/protection.h"
 #include "exporter/machine/api_server.h"
 #include "exporter/machine/installed.h"
+#include "exporter/machine/preflight.h"
 #include "exporter/snapshot/source.h"
 #include "exporter/upkeep/readiness.h"
 
@@ -182,6 +183,15 @@ void ExamineBackups(const health::Sources& sources, const etcd::ClusterView& vie
   Append(checks, health::ListFailedChecks(*result.recovery, reported));
 }
 
+// The repair checks also find force-new-cluster, which AddHostProblems may have reported already.
+Findings DropRepeatedChecks(Findings readiness, const diagnosis::Verdict& verdict) {
+  const std::string subject = machine::kForceNewClusterCheck;
+  if (std::ranges::count(verdict.findings, subject, &Finding::subject) > 0)
+    std::erase_if(readiness,
+                  [&](const Finding& each) { return each.subject.ends_with(": " + subject); });
+  return readiness;
+}
+
 }  // namespace
 
 Examination ExamineCluster(const config::ClusterConfig& cluster, const ExamineOptions& options,
@@ -238,7 +248,7 @@ Examination ExamineCluster(const config::ClusterConfig& cluster, const ExamineOp
   const upkeep::Look look{.view = view,
                           .members = etcd::AgreedMembers(view).value_or(etcd::MemberList())};
   Append(checks, CheckDataDisks(env.files, installed, look.members));
-  Append(checks, upkeep::CheckReadiness(look, installed, env));
+  Append(checks, DropRepeatedChecks(upkeep::CheckReadiness(look, installed, env), verdict));
   Append(checks, CheckV2Keys(*etcd, view, in_time()));
   if (cluster.name.empty()) return ExamineUnconfigured(std::move(checks), verdict, options, env);
   Append(checks, CheckControlPlaneFiles(cluster, view, options.kit != nullptr, in_time(), env));

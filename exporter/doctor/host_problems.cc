@@ -1,12 +1,21 @@
 #include "exporter/doctor/host_problems.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
 
 #include "exporter/base/host.h"
+#include "exporter/base/text.h"
 #include "exporter/doctor/down_members.h"
 #include "exporter/machine/port_conflict.h"
+#include "exporter/machine/preflight.h"
 #include "exporter/machine/restart_loop.h"
 #include "exporter/machine/second_cluster.h"
+#include "exporter/machine/setting.h"
 
 namespace warden::doctor {
 namespace {
@@ -30,6 +39,52 @@ void AddHostProblem(const Status& problem, const char* summary, diagnosis::Membe
                                             .member = member.Label()});
 }
 
+// The names in --initial-cluster that match no member by name or by peer URL.
+std::vector<std::string> ListNonMembers(const machine::InstalledEtcd& etcd,
+                                        const diagnosis::Verdict& verdict) {
+  std::vector<std::string> names;
+  for (const std::string_view entry : Split(etcd.initial_cluster, ',')) {
+    const std::size_t equals = entry.find('=');
+    if (equals == std::string_view::npos) continue;
+    const std::string name(entry.substr(0, equals));
+    const std::string url(entry.substr(equals + 1));
+    const auto is_same = [&](const diagnosis::MemberVerdict& each) {
+      return each.listed &&
+             (each.listed->name == name || std::ranges::count(each.listed->peer_urls, url) > 0);
+    };
+    if (name == etcd.name || std::ranges::any_of(verdict.members, is_same)) continue;
+    if (std::ranges::count(names, name) == 0) names.push_back(name);
+  }
+  return names;
+}
+
+// A member that has removed its peers looks like a healthy cluster of one.
+void AddForceNewCluster(Files& files, const machine::InstalledEtcd& etcd,
+                        diagnosis::MemberVerdict& member, diagnosis::Verdict& verdict) {
+  if (etcd.is_hint || !etcd.settings.IsOn("force-new-cluster")) return;
+  Finding finding{.severity = Severity::kWarning,
+                  .subject = machine::kForceNewClusterCheck,
+                  .found = machine::LocateSetting(files, etcd, "force-new-cluster").Place() +
+                           " removes all other members on every start",
+                  .advice = "remove this setting",
+                  .member_id = member.id,
+                  .member = member.Label()};
+  // A distribution sets the flag itself during a reset. Without a member list, nothing is compared.
+  const bool is_comparable = etcd.distribution.empty() && member.listed.has_value();
+  const auto missing = is_comparable ? ListNonMembers(etcd, verdict) : std::vector<std::string>();
+  if (missing.empty()) {
+    member.warnings.emplace_back("has force-new-cluster set");
+  } else {
+    member.faults.emplace_back("has force-new-cluster set");
+    finding.severity = Severity::kError;
+    finding.found += fmt::format(", and --initial-cluster lists hosts that are not members: {}",
+                                 Join(missing, ", "));
+    finding.advice = Remedy("remove this setting, then check these hosts for newer data with ",
+                            {"recover", {"--dry-run"}});
+  }
+  verdict.findings.insert(verdict.findings.begin(), std::move(finding));
+}
+
 }  // namespace
 
 void AddHostProblems(Files& files, WallTime now, diagnosis::Verdict& verdict) {
@@ -46,6 +101,7 @@ void AddHostProblems(Files& files, WallTime now, diagnosis::Verdict& verdict) {
   for (const machine::InstalledEtcd& etcd : *installed) {
     diagnosis::MemberVerdict* member = FindMemberAt(etcd, verdict);
     if (member == nullptr) continue;
+    AddForceNewCluster(files, etcd, *member, verdict);
     const auto loop = machine::FindRestartLoop(files, etcd, now);
     if (loop && (loop->was_ready || !member->works()))
       AddHostProblem(loop->error, "is in a restart loop", *member, verdict.findings);

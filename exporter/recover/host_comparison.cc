@@ -72,6 +72,10 @@ std::vector<Status> ListHostFindings(const MemberFacts& member, bool is_started)
   for (const machine::Mismatch& each : member.mismatches) {
     if (each.effect != MismatchEffect::kOutage) findings.push_back(each.problem);
   }
+  // It explains missing members and writes, so it is also shown if the plan never checks blockers.
+  for (const Status& each : member.view.blockers) {
+    if (each.Is(kForcesNewCluster)) findings.push_back(each);
+  }
   const HostFacts& host = member.host_facts.value();
   if (!is_started || !host.end || HasEffect(member.mismatches, MismatchEffect::kLastExit))
     return findings;

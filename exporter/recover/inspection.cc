@@ -11,6 +11,7 @@
 #include "exporter/machine/peer_checks.h"
 #include "exporter/machine/port_conflict.h"
 #include "exporter/machine/restart_loop.h"
+#include "exporter/recover/host_comparison.h"
 #include "exporter/restore/run/down.h"
 #include "exporter/restore/run/journal.h"
 #include "exporter/upkeep/data_fault.h"
@@ -299,8 +300,9 @@ void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members, co
                              ? "none"
                              : SeverityName(each.severity);
     }
-    if (each.severity == Severity::kError ||
-        (each.severity == Severity::kWarning && each.subject == machine::kForceNewClusterCheck)) {
+    if (each.subject == machine::kForceNewClusterCheck && each.severity != Severity::kOk) {
+      view.blockers.push_back(Refusal(each.found, each.advice).WithReason(kForcesNewCluster));
+    } else if (each.severity == Severity::kError) {
       view.blockers.push_back(Refusal(each.found, each.advice));
     }
   }

@@ -4,7 +4,10 @@
 
 #include <filesystem>
 
+#include "exporter/doctor/host_problems.h"
 #include "exporter/workload/containers.h"
+#include "tests/unit/support/has_parts.h"
+#include "tests/unit/support/memory_files.h"
 #include "tests/unit/support/temp_dir.h"
 
 namespace warden::doctor {
@@ -74,6 +77,33 @@ TEST(DownMembers, IncludeARestartingContainerWithALongStackOnStderr) {
   const auto down = ExplainDownMembers(containers->ListDown(), verdict);
   ASSERT_EQ(down.size(), 1U);
   EXPECT_EQ(down[0].end.value_or(machine::EtcdEnd()).cause, machine::EndCause::kDatabaseCorrupt);
+}
+
+TEST(HostProblems, ForceNewClusterFailsOnceListedHostsAreNotMembers) {
+  const auto check = [](const std::string& flag, const std::string& initial_cluster) {
+    testing::MemoryFiles files;
+    const std::string unit = "[Service]\nExecStart=/usr/bin/etcd --name=a --data-dir=/data " +
+                             flag + " --initial-cluster=" + initial_cluster + "\n";
+    EXPECT_TRUE(files.MakeDirectories("/etc/systemd/system").ok());
+    EXPECT_TRUE(WriteAtomically(files, "/etc/systemd/system/etcd.service", unit).ok());
+    diagnosis::Verdict verdict;
+    diagnosis::MemberVerdict& member = verdict.members.emplace_back();
+    member.endpoint = kDownUrl;
+    member.state = diagnosis::MemberState::kWorks;
+    member.listed.emplace().name = "a";
+    AddHostProblems(files, WallTime(), verdict);
+    return verdict;
+  };
+  const std::string both = "a=http://a:2380,b=http://b:2380";
+  const diagnosis::Verdict removed = check("--force-new-cluster", both);
+  EXPECT_FALSE(removed.IsHealthy());
+  EXPECT_TRUE(testing::HasParts(removed.findings.at(0).found, {"etcd.service", "not members: b"}));
+
+  const diagnosis::Verdict alone = check("--force-new-cluster", "a=http://a:2380");
+  EXPECT_TRUE(alone.IsHealthy());
+  EXPECT_EQ(WorstOf(alone.findings), Severity::kWarning);
+
+  EXPECT_TRUE(check("--force-new-cluster=false", both).findings.empty());
 }
 
 }  // namespace

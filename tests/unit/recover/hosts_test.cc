@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "exporter/recover/host_comparison.h"
+#include "exporter/recover/inspection.h"
 #include "exporter/recover/manual_restore.h"
 #include "tests/unit/recover/world.h"
 #include "tests/unit/support/has_parts.h"
@@ -124,6 +125,22 @@ TEST_F(HostsTest, ARestartLoopFailsTheCommandButDoesNotBlockTheRepair) {
   EXPECT_EQ(outcome.decision.to_start, (Indexes{0, 1, 2}));
   EXPECT_TRUE(outcome.proposal.changes());
   EXPECT_EQ(outcome.proposal.blockers.size(), 1U);
+}
+
+TEST_F(HostsTest, ForceNewClusterIsFoundEvenIfTheOperatorMustChooseTheData) {
+  world_.members[0] = {.log = Continue(First(writes_, 5), 100, 1, 3), .works = true};
+  ClusterSurvey survey = Observe(world_);
+  LiveView& view = survey.members[0].view;
+  view.members.resize(1);
+  survey.members[0].host_facts.value().data.members.resize(1);
+  machine::InstalledEtcd etcd{.source = "etcd.service", .data_dir = "/"};
+  etcd.settings.environment = {{"ETCD_FORCE_NEW_CLUSTER", "true"}};
+  AddPreflight(etcd, {}, Env{}, view);
+  view = *ReadRecord<LiveView>(*ParseJson(DumpJson(WriteRecord(view))));
+  const Proposal proposal = Recover(world_, survey).proposal;
+  EXPECT_FALSE(proposal.changes());
+  EXPECT_TRUE(
+      testing::HasParts(TextOf(proposal), {"FOUND  a: etcd.service has force-new-cluster"}));
 }
 
 }  // namespace
