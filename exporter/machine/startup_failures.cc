@@ -194,8 +194,14 @@ bool NeedsOperator(EndCause cause) {
 Remedy AdviseOnEnd(EndCause cause, const std::string& member) {
   const Remedy& advice = FailureOf(cause).advice;
   if (cause != EndCause::kV2Data || member.empty()) return advice;
-  return advice.Then(
-      Remedy(", or rebuild the cluster without them: ", {"recover", {"--from-member", member}}));
+  const Invocation replace{
+      .command = "member replace", .arguments = {member, "--force"}, .runs_elsewhere = true};
+  // This member's data is stale if the others have kept running.
+  return advice
+      .Then(Remedy(". They stay in the WAL, so if the cluster has a quorum, then run ", replace,
+                   " on this member's host"))
+      .Then(Remedy(". Only if no member is running, ", {"recover", {"--from-member", member}},
+                   " rebuilds the cluster without them"));
 }
 
 }  // namespace warden::machine

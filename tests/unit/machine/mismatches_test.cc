@@ -250,5 +250,11 @@ TEST_F(MismatchesTest, SetupRecordsTheOverridingFileAndNoPrivateKey) {
   EXPECT_EQ(DumpJson(WriteRecord(setup)).find("secret"), std::string::npos);
 }
 
+TEST_F(MismatchesTest, V2DataLeadsToARebuildOnlyIfNoMemberIsRunning) {
+  EXPECT_TRUE(HasParts(AdviseOnEnd(EndCause::kV2Data, "m1").Format(),
+                       {"member replace m1 --force",
+                        "Only if no member is running, `etcd-warden recover --from-member m1`"}));
+}
+
 }  // namespace
 }  // namespace warden::machine
