@@ -80,7 +80,8 @@ std::string DescribeChange(const InstalledEtcd& etcd, const EtcdSetup& setup, co
   if (end.cause == EndCause::kDiskFull && end.message.find("quota") == std::string::npos) {
     const auto data = env.files.FreeBytes(etcd.data_dir);
     const auto wal = env.files.FreeBytes(etcd.wal_dir.value_or(etcd.data_dir));
-    if (data.ok() && wal.ok() && std::min(*data, *wal) > 2 * datadir::kWalFileBytes)
+    // `recover` requires the same space before it starts etcd.
+    if (data.ok() && wal.ok() && std::min(*data, *wal) >= datadir::kWalFileBytes)
       return "its disk has " + FormatBytes(std::min(*data, *wal)) + " free now";
   }
   return "";

@@ -82,10 +82,13 @@ std::vector<Status> ListHostFindings(const MemberFacts& member, bool is_started)
   // Only a start shows whether the cause has been fixed since, so the plan still tries one.
   Remedy advice;
   if (NeedsOperator(host.end->cause)) {
-    advice = Remedy("unless this is fixed, the start will fail: ")
+    advice = Remedy("if this has not been fixed since, the start will fail: ")
                  .Then(AdviseOnEndIn(host.setup, *host.end, member.Label()));
   }
-  findings.push_back(Refusal("etcd last exited with " + DescribeEnd(*host.end), advice));
+  std::string cause = "etcd last exited with [" + host.end->message + "]";
+  const std::string meaning(machine::FailureOf(host.end->cause).meaning);
+  if (!meaning.empty()) cause += " (the cause at that time: " + meaning + ")";
+  findings.push_back(Refusal(std::move(cause), advice));
   return findings;
 }
 

@@ -9,10 +9,12 @@
 #include <vector>
 
 #include "exporter/base/text.h"
+#include "exporter/datadir/wal.h"
 #include "exporter/machine/down_etcd.h"
 #include "exporter/machine/outdated_end.h"
 #include "tests/unit/support/certificates.h"
 #include "tests/unit/support/has_parts.h"
+#include "tests/unit/support/memory_files.h"
 
 namespace warden::machine {
 namespace {
@@ -254,6 +256,18 @@ TEST_F(MismatchesTest, V2DataLeadsToARebuildOnlyIfNoMemberIsRunning) {
   EXPECT_TRUE(HasParts(AdviseOnEnd(EndCause::kV2Data, "m1").Format(),
                        {"member replace m1 --force",
                         "Only if no member is running, `etcd-warden recover --from-member m1`"}));
+}
+
+TEST_F(MismatchesTest, ADiskIsNoLongerFullOnceAWalFileFits) {
+  testing::MemoryFiles files;
+  ASSERT_TRUE(files.MakeDirectories("/data").ok());
+  const InstalledEtcd etcd{.source = "etcd.service", .data_dir = "/data"};
+  setups_[0].failure = EtcdEnd{EndCause::kDiskFull, "no space left on device"};
+  files.SetFreeBytes(datadir::kWalFileBytes - 1);
+  EXPECT_TRUE(DescribeOutdatedEnd(etcd, setups_[0], {.files = files}).ok());
+  files.SetFreeBytes(datadir::kWalFileBytes);
+  EXPECT_TRUE(
+      HasParts(DescribeOutdatedEnd(etcd, setups_[0], {.files = files}).message(), {"free now"}));
 }
 
 }  // namespace

@@ -143,5 +143,13 @@ TEST_F(HostsTest, ForceNewClusterIsFoundEvenIfTheOperatorMustChooseTheData) {
       testing::HasParts(TextOf(proposal), {"FOUND  a: etcd.service has force-new-cluster"}));
 }
 
+TEST_F(HostsTest, TheCauseOfTheLastExitIsNotStatedAsAPresentFact) {
+  ClusterSurvey survey = Observe(world_);
+  survey.members[0].host_facts.value().end = {machine::EndCause::kDataMissing, "bootstrapped"};
+  EXPECT_TRUE(testing::HasParts(
+      TextOf(Recover(world_, survey).proposal),
+      {"[bootstrapped] (the cause at that time: ", "if this has not been fixed since"}));
+}
+
 }  // namespace
 }  // namespace warden::recover
