@@ -12,6 +12,7 @@
 #include "exporter/recover/host_comparison.h"
 #include "exporter/recover/non_members.h"
 #include "exporter/recover/salvage_notes.h"
+#include "exporter/restore/run/apart.h"
 #include "exporter/upkeep/guard.h"
 
 namespace warden::recover {
@@ -338,6 +339,14 @@ void AddPlan(const restore::Plan& plan, Proposal& proposal) {
   proposal.AddStep(plan.bump
                        ? "Restart any clients that do not recover from their cancelled watches."
                        : "Restart all clients that keep watches or caches.");
+  // A daemon cannot tell such a cluster from a clone, so it does not accept it by itself.
+  if (restore::StandsApart(plan)) {
+    proposal.AddStep(
+        {"All members have new peer URLs. If a daemon backed up the old cluster, update its "
+         "`endpoints`, restart it, and run ",
+         {.command = "backup adopt", .needs_root = true, .runs_elsewhere = true},
+         " on its host."});
+  }
   proposal.AddStep({"If the data is wrong, roll back with ", {"recover", {"--undo"}}, "."});
 }
 

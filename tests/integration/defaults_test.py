@@ -247,6 +247,9 @@ class WithoutTls(NodeTest):
             done = self.type(node, "member", "list", ETCDCTL_ENDPOINTS="127.0.0.1:2379", **named)
             self.assert_reaches(local, done)
             self.assertEqual("", done.stderr)
+            screen = self.type(node, "status", "-w", "summary").stdout
+            self.assertIn(f"{INSTALLED} does not match this etcd", screen)
+            self.assertNotIn("etcd-warden init", screen)
         stopped = {
             "etc/systemd/system/etcd.service": "[Service]\n"
             "ExecStart=/usr/bin/etcd --data-dir=/var/lib/e",

@@ -213,6 +213,16 @@ health::RecoveryReport ReportRecovery(const setup::Target& target,
     if (!target.is_named) {
       if (auto abandoned = doctor::FindAbandonedBackups(MachineFiles(), verdict.cluster_id))
         return {*std::move(abandoned)};
+      const std::string file = setup::FindConfigFile(MachineFiles());
+      if (!file.empty() && !target.workload) {
+        all.text = file +
+                   " does not match this etcd, so it is not backed up from this host, and data "
+                   "loss is not checked";
+        all.next_step =
+            "if its addresses have changed, update `endpoints` in that file and restart the "
+            "service; otherwise, add this cluster to the file";
+        return {health::Recoverability::Uniform(all)};
+      }
     }
     all.text = "no configuration in use, so data loss is not checked";
     all.next_step = Remedy("run ", {.command = "init", .needs_root = true}, " to set up backups");

@@ -151,5 +151,20 @@ TEST_F(HostsTest, TheCauseOfTheLastExitIsNotStatedAsAPresentFact) {
       {"[bootstrapped] (the cause at that time: ", "if this has not been fixed since"}));
 }
 
+TEST_F(HostsTest, ARestoreAtNewAddressesSaysHowToResumeTheBackups) {
+  const auto mentions_adoption = [](const std::string& new_url) {
+    restore::Plan plan;
+    plan.snapshot.members.emplace_back().peer_urls = {"http://old:2380"};
+    plan.cluster.members.emplace_back().peer_urls = {new_url};
+    Proposal proposal;
+    AddPlan(plan, proposal);
+    return std::ranges::any_of(proposal.next_steps, [](const NextStep& each) {
+      return each.text.Format().find("backup adopt") != std::string::npos;
+    });
+  };
+  EXPECT_TRUE(mentions_adoption("http://new:2380"));
+  EXPECT_FALSE(mentions_adoption("http://old:2380"));
+}
+
 }  // namespace
 }  // namespace warden::recover
