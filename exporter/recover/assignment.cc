@@ -8,6 +8,7 @@
 #include "exporter/base/text.h"
 #include "exporter/recover/distribution_steps.h"
 #include "exporter/remote/connection.h"
+#include "exporter/upkeep/tls_failure.h"
 
 namespace warden::recover {
 namespace {
@@ -349,6 +350,13 @@ class Assigner {
   }
 
   void RefuseUnresponsive(const MemberFacts& member) {
+    if (member.view.failure.Is(upkeep::kTlsFailed)) {
+      return Refuse(
+          member.Label() + " is running with intact data, but TLS fails on its client port: " +
+              member.view.failure.cause(),
+          {"check its server certificate (--cert-file), the client certificate and their CAs; see ",
+           {"help", {"certificates"}}});
+    }
     const machine::EtcdSetup& setup = member.host_facts.value().setup;
     const std::string state =
         member.Label() + " is running with intact data, but is not responding";

@@ -8,6 +8,7 @@
 #include "exporter/etcd/maintenance_store.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/etcd/observe_all.h"
+#include "exporter/upkeep/tls_failure.h"
 
 namespace warden::upkeep {
 
@@ -86,11 +87,15 @@ Result<Look> LookAtMembers(etcd::Cluster& cluster, const Clock& clock, Milliseco
   if (!members) {
     std::string why;
     ErrorReason reason;
+    bool has_tls_fault = false;  // of the endpoint that `why` quotes
     for (const etcd::EndpointView& endpoint : look.view.endpoints) {
       if (!endpoint.status.error) continue;
       why = endpoint.endpoint.url + ": " + endpoint.status.error->message;
       if (endpoint.status.error->reason == etcd::Reason::kUnauthenticated) reason = kNeedsLogin;
+      has_tls_fault = endpoint.status.error->reason == etcd::Reason::kTls &&
+                      endpoint.status.error->tls_fault != etcd::TlsFault::kOther;
     }
+    if (has_tls_fault && reason.name.empty()) reason = kTlsFailed;
     return Status(Code::kUnavailable,
                   "list the members: no endpoint responds" + (why.empty() ? "" : " (" + why + ")"),
                   {}, reason);

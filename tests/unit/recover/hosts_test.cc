@@ -4,6 +4,7 @@
 #include "exporter/recover/host_comparison.h"
 #include "exporter/recover/inspection.h"
 #include "exporter/recover/manual_restore.h"
+#include "exporter/upkeep/tls_failure.h"
 #include "tests/unit/recover/world.h"
 #include "tests/unit/support/has_parts.h"
 
@@ -94,6 +95,11 @@ TEST_F(HostsTest, NoCauseIsGuessedForAnUnresponsiveMember) {
   }
   EXPECT_TRUE(testing::HasParts(TextOf(Recover(world_, survey).proposal),
                                 {"the cause is unknown", "[an error]"}));
+
+  member.view.failure = Refusal("a wrong name").WithReason(upkeep::kTlsFailed);
+  const std::string text = TextOf(Recover(world_, survey).proposal);
+  EXPECT_TRUE(testing::HasParts(text, {"TLS fails on its client port: a wrong name"}));
+  EXPECT_EQ(text.find("the cause is unknown"), std::string::npos);
 }
 
 TEST_F(HostsTest, TheFactsOfAnAgentOfAnotherVersionAreAccepted) {
