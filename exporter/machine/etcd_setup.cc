@@ -96,6 +96,19 @@ void CheckOwnAddresses(EtcdSetup& setup) {
   }
 }
 
+void LocateRejectedFlag(Files& files, const InstalledEtcd& etcd, EtcdSetup& setup) {
+  if (!setup.failure || setup.failure->cause != EndCause::kFlagUnknown || setup.settings.empty())
+    return;
+  for (const auto& [flag, value] : etcd.settings.flags) {
+    if (!setup.failure->message.ends_with(" -" + flag)) continue;
+    // The flag is on the command line, even if etcd has a configuration file. Its value may be a
+    // secret, so it is left out.
+    setup.settings[flag] = {
+        .name = "--" + flag,
+        .file = etcd.settings.file ? etcd.source : LocateSetting(files, etcd, flag).file};
+  }
+}
+
 void AddLogEvidence(const InstalledEtcd& etcd, const EtcdLog& log, bool is_running, const Env& env,
                     EtcdSetup& setup) {
   setup.log_command = log.command;
@@ -111,6 +124,7 @@ void AddLogEvidence(const InstalledEtcd& etcd, const EtcdLog& log, bool is_runni
   } else {
     setup.failure = FindEtcdEnd(log.lines);
     setup.resolved_failure = DescribeOutdatedEnd(etcd, setup, env);
+    LocateRejectedFlag(env.files, etcd, setup);
   }
 }
 

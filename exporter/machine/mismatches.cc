@@ -284,7 +284,11 @@ Remedy AdviseOnEndIn(const EtcdSetup& setup, const EtcdEnd& end, const std::stri
       end.cause == EndCause::kFlagUnknown || end.cause == EndCause::kFlagConflict ||
       end.cause == EndCause::kUrlInvalid || end.cause == EndCause::kSettingInvalid;
   std::set<std::string> files;
-  for (const auto& [flag, setting] : setup.settings) files.insert(setting.file);
+  for (const auto& [flag, setting] : setup.settings) {
+    if (end.cause == EndCause::kFlagUnknown && end.message.ends_with(" -" + flag))
+      return advice.Then(". The flag is in " + setting.file);
+    files.insert(setting.file);
+  }
   if (!is_in_settings || files.empty()) return advice;
   return advice.Then(". The settings are in " + Join({files.begin(), files.end()}, " and "));
 }

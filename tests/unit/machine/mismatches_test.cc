@@ -270,5 +270,18 @@ TEST_F(MismatchesTest, ADiskIsNoLongerFullOnceAWalFileFits) {
       HasParts(DescribeOutdatedEnd(etcd, setups_[0], {.files = files}).message(), {"free now"}));
 }
 
+TEST_F(MismatchesTest, ARejectedFlagIsLocatedInItsOwnFile) {
+  const auto unit = directory_.Write("unit", "ExecStart=/usr/bin/etcd --old-token=secret\n");
+  InstalledEtcd etcd{.source = "etcd.service", .data_dir = unit.parent_path() / "data"};
+  etcd.settings = {.flags = {{"old-token", "secret"}}, .environment = {{"ETCD_DATA_DIR", "data"}}};
+  etcd.settings_files = {unit, directory_.Write("env", "ETCD_DATA_DIR=data\n")};
+  const EtcdLog log{.lines = {"flag provided but not defined: -old-token"},
+                    .command = "journalctl"};
+  const EtcdSetup setup = ReadEtcdSetup(etcd, "3.6.1", log, false, Env{});
+  const std::string advice = AdviseOnEndIn(setup, setup.failure.value(), "m1").Format();
+  EXPECT_TRUE(advice.ends_with("The flag is in " + unit.string())) << advice;
+  EXPECT_EQ(DumpJson(WriteRecord(setup)).find("secret"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace warden::machine
