@@ -9,10 +9,12 @@
 #include <vector>
 
 #include "exporter/base/text.h"
+#include "exporter/datadir/wal.h"
 #include "exporter/machine/down_etcd.h"
 #include "exporter/machine/outdated_end.h"
 #include "tests/unit/support/certificates.h"
 #include "tests/unit/support/has_parts.h"
+#include "tests/unit/support/memory_files.h"
 
 namespace warden::machine {
 namespace {
@@ -247,6 +249,37 @@ TEST_F(MismatchesTest, SetupRecordsTheOverridingFileAndNoPrivateKey) {
   EXPECT_EQ(setup.Get("listen-peer-urls").file, etcd.settings_files[1].string());
   EXPECT_EQ(setup.certificates.at("peer-cert-file"), testing::ReadText(pair.cert));
   EXPECT_EQ(setup.key_errors.size(), 1U);
+  EXPECT_EQ(DumpJson(WriteRecord(setup)).find("secret"), std::string::npos);
+}
+
+TEST_F(MismatchesTest, V2DataLeadsToARebuildOnlyIfNoMemberIsRunning) {
+  EXPECT_TRUE(HasParts(AdviseOnEnd(EndCause::kV2Data, "m1").Format(),
+                       {"member replace m1 --force",
+                        "Only if no member is running, `etcd-warden recover --from-member m1`"}));
+}
+
+TEST_F(MismatchesTest, ADiskIsNoLongerFullOnceAWalFileFits) {
+  testing::MemoryFiles files;
+  ASSERT_TRUE(files.MakeDirectories("/data").ok());
+  const InstalledEtcd etcd{.source = "etcd.service", .data_dir = "/data"};
+  setups_[0].failure = EtcdEnd{EndCause::kDiskFull, "no space left on device"};
+  files.SetFreeBytes(datadir::kWalFileBytes - 1);
+  EXPECT_TRUE(DescribeOutdatedEnd(etcd, setups_[0], {.files = files}).ok());
+  files.SetFreeBytes(datadir::kWalFileBytes);
+  EXPECT_TRUE(
+      HasParts(DescribeOutdatedEnd(etcd, setups_[0], {.files = files}).message(), {"free now"}));
+}
+
+TEST_F(MismatchesTest, ARejectedFlagIsLocatedInItsOwnFile) {
+  const auto unit = directory_.Write("unit", "ExecStart=/usr/bin/etcd --old-token=secret\n");
+  InstalledEtcd etcd{.source = "etcd.service", .data_dir = unit.parent_path() / "data"};
+  etcd.settings = {.flags = {{"old-token", "secret"}}, .environment = {{"ETCD_DATA_DIR", "data"}}};
+  etcd.settings_files = {unit, directory_.Write("env", "ETCD_DATA_DIR=data\n")};
+  const EtcdLog log{.lines = {"flag provided but not defined: -old-token"},
+                    .command = "journalctl"};
+  const EtcdSetup setup = ReadEtcdSetup(etcd, "3.6.1", log, false, Env{});
+  const std::string advice = AdviseOnEndIn(setup, setup.failure.value(), "m1").Format();
+  EXPECT_TRUE(advice.ends_with("The flag is in " + unit.string())) << advice;
   EXPECT_EQ(DumpJson(WriteRecord(setup)).find("secret"), std::string::npos);
 }
 

@@ -2,7 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "exporter/recover/host_comparison.h"
+#include "exporter/recover/inspection.h"
 #include "exporter/recover/manual_restore.h"
+#include "exporter/upkeep/tls_failure.h"
 #include "tests/unit/recover/world.h"
 #include "tests/unit/support/has_parts.h"
 
@@ -93,6 +95,11 @@ TEST_F(HostsTest, NoCauseIsGuessedForAnUnresponsiveMember) {
   }
   EXPECT_TRUE(testing::HasParts(TextOf(Recover(world_, survey).proposal),
                                 {"the cause is unknown", "[an error]"}));
+
+  member.view.failure = Refusal("a wrong name").WithReason(upkeep::kTlsFailed);
+  const std::string text = TextOf(Recover(world_, survey).proposal);
+  EXPECT_TRUE(testing::HasParts(text, {"TLS fails on its client port: a wrong name"}));
+  EXPECT_EQ(text.find("the cause is unknown"), std::string::npos);
 }
 
 TEST_F(HostsTest, TheFactsOfAnAgentOfAnotherVersionAreAccepted) {
@@ -124,6 +131,45 @@ TEST_F(HostsTest, ARestartLoopFailsTheCommandButDoesNotBlockTheRepair) {
   EXPECT_EQ(outcome.decision.to_start, (Indexes{0, 1, 2}));
   EXPECT_TRUE(outcome.proposal.changes());
   EXPECT_EQ(outcome.proposal.blockers.size(), 1U);
+}
+
+TEST_F(HostsTest, ForceNewClusterIsFoundEvenIfTheOperatorMustChooseTheData) {
+  world_.members[0] = {.log = Continue(First(writes_, 5), 100, 1, 3), .works = true};
+  ClusterSurvey survey = Observe(world_);
+  LiveView& view = survey.members[0].view;
+  view.members.resize(1);
+  survey.members[0].host_facts.value().data.members.resize(1);
+  machine::InstalledEtcd etcd{.source = "etcd.service", .data_dir = "/"};
+  etcd.settings.environment = {{"ETCD_FORCE_NEW_CLUSTER", "true"}};
+  AddPreflight(etcd, {}, Env{}, view);
+  view = *ReadRecord<LiveView>(*ParseJson(DumpJson(WriteRecord(view))));
+  const Proposal proposal = Recover(world_, survey).proposal;
+  EXPECT_FALSE(proposal.changes());
+  EXPECT_TRUE(
+      testing::HasParts(TextOf(proposal), {"FOUND  a: etcd.service has force-new-cluster"}));
+}
+
+TEST_F(HostsTest, TheCauseOfTheLastExitIsNotStatedAsAPresentFact) {
+  ClusterSurvey survey = Observe(world_);
+  survey.members[0].host_facts.value().end = {machine::EndCause::kDataMissing, "bootstrapped"};
+  EXPECT_TRUE(testing::HasParts(
+      TextOf(Recover(world_, survey).proposal),
+      {"[bootstrapped] (the cause at that time: ", "if this has not been fixed since"}));
+}
+
+TEST_F(HostsTest, ARestoreAtNewAddressesSaysHowToResumeTheBackups) {
+  const auto mentions_adoption = [](const std::string& new_url) {
+    restore::Plan plan;
+    plan.snapshot.members.emplace_back().peer_urls = {"http://old:2380"};
+    plan.cluster.members.emplace_back().peer_urls = {new_url};
+    Proposal proposal;
+    AddPlan(plan, proposal);
+    return std::ranges::any_of(proposal.next_steps, [](const NextStep& each) {
+      return each.text.Format().find("backup adopt") != std::string::npos;
+    });
+  };
+  EXPECT_TRUE(mentions_adoption("http://new:2380"));
+  EXPECT_FALSE(mentions_adoption("http://old:2380"));
 }
 
 }  // namespace
