@@ -215,7 +215,7 @@ class Decider {
       const auto own = std::ranges::find(copies_, std::optional(i), &DataCopy::member);
       const bool is_wanted = options_.from_member.empty()
                                  ? own == copies_.end() || !is_superseded(*own)
-                                 : member.Label() == options_.from_member;
+                                 : member.Label() == options_.from_member;  // typed: a name
       if (is_wanted) damaged.push_back(i);
     }
     std::ranges::stable_sort(damaged, std::greater(), [&](std::size_t i) {

@@ -136,8 +136,7 @@ class TargetChooser {
 
   Result<Target> DropDefaults() {
     notes_.clear();
-    if (flags_.explicit_flag.empty()) return Target();
-    return WithUser(Target());
+    return flags_.explicit_flag.empty() ? Target() : WithUser(Target());
   }
 
   Result<Target> WithUser(Target target) const {

@@ -57,10 +57,8 @@ std::vector<InstalledEtcd> FindSuccessors(const ReplaceRequest& request, const L
                                           const std::vector<InstalledEtcd>& known) {
   std::vector<InstalledEtcd> found;
   std::ranges::copy_if(known, std::back_inserter(found), [&](const InstalledEtcd& etcd) {
-    const bool is_member =
-        state.FindAt(etcd.peer_urls) != nullptr || state.FindNamed(etcd.name).ok();
-    return !is_member &&
-           (request.ignores_cluster_check || NamesAMember(etcd.initial_cluster, state.members));
+    if (state.FindAt(etcd.peer_urls) != nullptr || state.FindNamed(etcd.name).ok()) return false;
+    return request.ignores_cluster_check || NamesAMember(etcd.initial_cluster, state.members);
   });
   return found;
 }
