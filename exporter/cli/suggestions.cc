@@ -54,7 +54,8 @@ constexpr auto kOtherCommands = std::to_array<OtherCommand>({
      "`etcd-warden status` shows the current problems. Prometheus and Alertmanager send the "
      "alerts; `etcd-warden help getting-started` has the steps to set them up and test them"},
     {"notify|notifications|prometheus|alertmanager|webhook|alert test|alerts test|alerts setup",
-     "`etcd-warden doctor --verbose` prints the settings for Prometheus and Alertmanager. To test "
+     "etcd-warden sends no notifications itself; Prometheus and Alertmanager do. "
+     "`etcd-warden doctor --verbose` prints their settings. To test "
      "them, run `amtool alert add EtcdWardenTest backup=true test=true etcd_cluster=NAME "
      "--alertmanager.url=URL`, which should notify you and trigger a backup"},
     {"configure|config set|config edit|config reload|set|edit|retention set|schedule set",
@@ -118,6 +119,7 @@ constexpr auto kCommandSynonyms = std::to_array<Synonym>({
     {"diff|backup diff|backup compare", "snapshot diff BACKUP-ID latest --keys"},
     {"changes|keys changes", "keys history --since 1h"},
     {"du|usage|prefixes|keys du|keys size|keys usage|keys count|keys stats", "keys top --space"},
+    {"keys sizes|keys space", "keys top --space"},
     {"keys list|keys ls", "snapshot keys latest"},
     {"backup keys|backup contents|backup browse", "snapshot keys BACKUP-ID"},
     {"backup get|backup cat", "keys show KEY --from BACKUP-ID"},

@@ -118,6 +118,7 @@ TEST(Program, SuggestsWhatWasMeant) {
       {{"restore", "latest"}, "`etcd-warden recover --from latest --dry-run`"},
       {{"offsite", "status"}, "`etcd-warden backup list --destination NAME`"},
       {{"diff", "latest"}, "`etcd-warden snapshot diff BACKUP-ID latest --keys`"},
+      {{"keys", "sizes"}, "`etcd-warden keys top --space`"},
       {{"verify"}, "`etcd-warden backup verify`"},
       {{"get", "members"}, "`etcd-warden member list`"},
       {{"get", "backups"}, "`etcd-warden backup list`"},
