@@ -99,6 +99,18 @@ class Readiness(SingleMemberTest):
                         self.restore()
         self.assertEqual({False, True}, outcomes)
 
+    def test_status_fails_while_the_data_disk_is_almost_full(self) -> None:
+        self.move_data_to_own_disk(self.enterContext(ExitStack()))
+        status = ("status", "-w", "summary", *self.cluster.client_flags())
+        self.leave_free(100)
+        self.assertIn("is healthy", self.warden(*status).stdout)
+
+        self.leave_free(1)
+
+        screen = self.warden(*status, code=1).stdout
+        self.assertIn("the disk is almost full", screen)
+        self.assertNotIn("is healthy", screen)
+
 
 class Outcomes(SingleMemberTest):
     def test_a_second_restore_exceeds_the_revisions_of_a_lost_first_one(self) -> None:
