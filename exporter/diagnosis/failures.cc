@@ -32,7 +32,8 @@ bool RefusesHandshake(const Context& context, const ObservedMember& observed) {
          observed.readings->attempt().has_handshake_failed;
 }
 
-Finding ExplainMissingEndpoint(const Context& context, const etcd::Member& member) {
+Finding ExplainMissingEndpoint(const Context& context, const ObservedMember& observed) {
+  const etcd::Member& member = *observed.member.listed;
   if (member.name.empty()) {
     return {.cause = Cause::kNotStarted,
             .found = "was added to the cluster but never started",
@@ -43,14 +44,22 @@ Finding ExplainMissingEndpoint(const Context& context, const etcd::Member& membe
                   .alert = "EtcdMemberUnreachable"};
   for (const etcd::EndpointView& endpoint : context.evidence.view.endpoints) {
     if (!etcd::Advertises(member, endpoint) || !etcd::IdentityOf(endpoint)) continue;
-    finding.found = "is unreachable: a different member is running at " + endpoint.endpoint.url;
+    const auto advertises = [&](const MemberVerdict& each) {
+      return each.listed && etcd::Advertises(*each.listed, endpoint);
+    };
+    // Any member may respond at an address that several advertise, such as 0.0.0.0 or a Service.
+    if (std::ranges::count_if(context.verdict.members, advertises) == 1) {
+      finding.found = "is unreachable: a different member is running at " + endpoint.endpoint.url;
+      break;
+    }
+    if (InferStateFromPeers(context, observed.member) == MemberState::kUnreachable)
+      finding.found = "is unreachable: it is not responding to its peers";
   }
   return finding;
 }
 
 Finding ExplainUnreachable(const Context& context, const ObservedMember& observed) {
-  if (observed.endpoint_view == nullptr)
-    return ExplainMissingEndpoint(context, *observed.member.listed);
+  if (observed.endpoint_view == nullptr) return ExplainMissingEndpoint(context, observed);
   const etcd::EndpointView& endpoint_view = *observed.endpoint_view;
   const etcd::RpcError& error = etcd::IsAnswered(endpoint_view.status)
                                     ? *endpoint_view.read->error
@@ -96,11 +105,13 @@ void AddUnreachable(const Context& context, const ObservedMember& observed) {
   context.AddFault(observed, std::move(finding));
 }
 
-Finding ExplainUnknown(const ObservedMember& observed) {
+Finding ExplainUnknown(const Context& context, const ObservedMember& observed) {
   if (observed.endpoint_view == nullptr) {
     return {.cause = Cause::kNotCovered,
             .found = "cannot be checked: no endpoint reaches this member",
-            .advice = "add its client URL to the endpoints, or set `discover: true`",
+            .advice = context.evidence.discovers
+                          ? "add an address that reaches it to the endpoints"
+                          : "add its client URL to the endpoints, or set `discover: true`",
             .alert = "EtcdMemberNotCovered"};
   }
   const etcd::EndpointView& endpoint_view = *observed.endpoint_view;
@@ -405,7 +416,8 @@ void ExplainFailures(const Context& context) {
         AddUnreachable(context, observed);
         break;
       case MemberState::kUnknown:
-        if (observed.member.faults.empty()) context.AddFault(observed, ExplainUnknown(observed));
+        if (observed.member.faults.empty())
+          context.AddFault(observed, ExplainUnknown(context, observed));
         break;
     }
   }

@@ -6,6 +6,8 @@
 #include <set>
 #include <string_view>
 
+#include "exporter/etcd/membership.h"
+
 namespace warden::etcd {
 namespace {
 
@@ -15,6 +17,24 @@ bool IsUnspecified(const config::Endpoint& endpoint) {
   return std::any_of(kUnspecified.begin(), kUnspecified.end(), [&](std::string_view address) {
     return endpoint.target.starts_with(address);
   });
+}
+
+// Many guides let a member advertise 0.0.0.0 to clients. The host of its peer URL reaches it.
+MemberList WithReachableUrls(MemberList members) {
+  // A single member is at the configured endpoint, and nothing depends on its peer URL being right.
+  if (members.size() == 1) return members;
+  for (Member& member : members) {
+    if (member.peer_urls.empty()) continue;
+    const std::string host = "://" + HostIn(member.peer_urls.front()) + ":";
+    for (std::string& url : member.client_urls) {
+      for (const std::string_view any : {"://0.0.0.0:", "://[::]:"}) {
+        const std::size_t at = url.find(any);
+        if (at == std::string::npos) continue;
+        url.replace(at, any.size(), host);
+      }
+    }
+  }
+  return members;
 }
 
 bool NeedTls(const std::vector<config::Endpoint>& configured) {
@@ -58,7 +78,8 @@ std::vector<config::Endpoint> WithoutSharedAddresses(const MemberList& members, 
 
 std::vector<config::Endpoint> DiscoveredEndpoints(const MemberList& members,
                                                   const std::vector<config::Endpoint>& configured) {
-  std::vector<config::Endpoint> candidates = WithoutSharedAddresses(members, NeedTls(configured));
+  std::vector<config::Endpoint> candidates =
+      WithoutSharedAddresses(WithReachableUrls(members), NeedTls(configured));
   std::ranges::sort(candidates, {}, &config::Endpoint::url);
   std::set<std::string> targets;
   for (const config::Endpoint& endpoint : configured) targets.insert(endpoint.target);

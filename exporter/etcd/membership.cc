@@ -176,7 +176,15 @@ std::string HostIn(std::string_view url) {
 }
 
 bool Advertises(const Member& member, const EndpointView& endpoint) {
-  return std::ranges::count(member.client_urls, AddressOf(endpoint.endpoint.url), AddressOf) > 0;
+  const std::string wanted = AddressOf(endpoint.endpoint.url);
+  return std::ranges::any_of(member.client_urls, [&](const std::string& url) {
+    const std::string address = AddressOf(url);
+    if (address == wanted) return true;
+    // Discovery dials an unspecified address at the host of the peer URL.
+    const bool is_unspecified = address.starts_with("0.0.0.0:") || address.starts_with("[::]:");
+    return is_unspecified && !member.peer_urls.empty() &&
+           HostIn(member.peer_urls.front()) + address.substr(address.rfind(':')) == wanted;
+  });
 }
 
 bool IsAnswered(const RpcOutcome<MemberStatus>& status) {

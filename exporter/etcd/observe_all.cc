@@ -14,22 +14,6 @@ bool ReachesAll(const ClusterView& view, const MemberList& members) {
                              [&](const Member& member) { return reached.contains(member.id); });
 }
 
-// Many guides let a member advertise 0.0.0.0 to clients. The host of its peer URL reaches it.
-MemberList WithReachableUrls(MemberList members) {
-  for (Member& member : members) {
-    if (member.peer_urls.empty()) continue;
-    const std::string host = "://" + HostIn(member.peer_urls.front()) + ":";
-    for (std::string& url : member.client_urls) {
-      for (const std::string_view any : {"://0.0.0.0:", "://[::]:"}) {
-        const std::size_t at = url.find(any);
-        if (at == std::string::npos) continue;
-        url.replace(at, any.size(), host);
-      }
-    }
-  }
-  return members;
-}
-
 }  // namespace
 
 std::shared_ptr<Observation> ObserveAll(Cluster& cluster, const Clock& clock, Milliseconds timeout,
@@ -42,7 +26,7 @@ std::shared_ptr<Observation> ObserveAll(Cluster& cluster, const Clock& clock, Mi
   const auto members = AgreedMembers(view, expected);
   const bool is_other = expected && MainClusterId(view, expected) != expected;
   if (!members || is_other || ReachesAll(view, *members)) return first;
-  cluster.Discover(WithReachableUrls(*members));
+  cluster.Discover(*members);
   std::shared_ptr<Observation> second = cluster.Observe({.at = now + timeout, .stop = stop});
   second->Wait();
   return second;

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "exporter/etcd/discovery.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/maintenance_store.h"
 #include "exporter/etcd/membership.h"
@@ -11,8 +12,25 @@
 namespace warden::etcd {
 namespace {
 
+// The addresses that discovery dials in place of the member's unspecified ones, such as 0.0.0.0.
+std::vector<config::Endpoint> FindSubstitutes(const Member& member, const MemberList& members,
+                                              const ClusterOptions& options) {
+  std::vector<config::Endpoint> endpoints = DiscoveredEndpoints(members, options.endpoints);
+  std::erase_if(endpoints, [&](const config::Endpoint& each) {
+    // The second round logs in at every endpoint, and this one is only inferred.
+    const bool is_verified = each.tls && !options.tls.insecure_skip_verify;
+    if (options.auth && !is_verified) return true;
+    EndpointView view;
+    view.endpoint = each;
+    return !Advertises(member, view) ||
+           std::ranges::count(member.client_urls, AddressOf(each.url), AddressOf) > 0;
+  });
+  return endpoints;
+}
+
 // Returns the untried client URLs of the members that have not responded.
 std::vector<config::Endpoint> FindUntriedEndpoints(const MemberList& members,
+                                                   const ClusterOptions& options,
                                                    const std::vector<EndpointView>& responses) {
   std::set<std::uint64_t> responded;
   std::set<std::string> tried;
@@ -21,6 +39,13 @@ std::vector<config::Endpoint> FindUntriedEndpoints(const MemberList& members,
     if (response.status.ok()) responded.insert(response.status.value->member_id);
   }
   std::vector<config::Endpoint> endpoints;
+  // These come first, so that a member that is down is reported at its own address.
+  for (const Member& member : members) {
+    if (responded.contains(member.id)) continue;
+    for (const config::Endpoint& each : FindSubstitutes(member, members, options)) {
+      if (tried.insert(each.url).second) endpoints.push_back(each);
+    }
+  }
   for (const Member& member : members) {
     if (responded.contains(member.id)) continue;
     for (const std::string& url : member.client_urls) {
@@ -61,7 +86,8 @@ ClusterView SurveyMembers(const ClusterOptions& options, const Clock& clock,
   RetryRefusedWindowRead(*cluster, soon, view).IgnoreError("no absence is excused then");
 
   ClusterOptions rest = options;
-  rest.endpoints = FindUntriedEndpoints(AgreedMembers(view).value_or(MemberList()), view.endpoints);
+  rest.endpoints =
+      FindUntriedEndpoints(AgreedMembers(view).value_or(MemberList()), options, view.endpoints);
   if (rest.endpoints.empty()) return view;
   on_round(rest.endpoints);
   const auto others = MakeCluster(rest, clock);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "exporter/diagnosis/shared_readings.h"
+#include "exporter/etcd/discovery.h"
 #include "tests/unit/support/has_parts.h"
 #include "tests/unit/support/incident.h"
 
@@ -150,6 +151,63 @@ TEST_F(Roster, ACommandUsesTheDaemonsConnections) {
   history.readings[url].RecordPortState(true, view.began - Seconds(15));
   history.readings[url].RecordPortState(true, view.began);
   EXPECT_TRUE(DiagnoseShared().Has(Cause::kNoNewConnections));
+}
+
+// Every member advertises 0.0.0.0, and only the endpoint of member 1 is configured.
+class UnspecifiedRoster : public Roster {
+ protected:
+  static constexpr const char* kUrl = "https://0.0.0.0:2379";
+
+  UnspecifiedRoster() {
+    for (etcd::Member& member : members) member.client_urls = {kUrl};
+    testing::SetList(view, members);
+  }
+
+  Finding FindingOf(int n) const {
+    const auto found = std::ranges::find(verdict.findings, kMemberIds.at(n), &Finding::member_id);
+    return found == verdict.findings.end() ? Finding() : *found;
+  }
+};
+
+TEST_F(UnspecifiedRoster, AMemberThatIsDownIsFoundAtTheHostOfItsPeerUrl) {
+  const std::vector<config::Endpoint> configured = {view.endpoints[0].endpoint};
+  const auto discovered = etcd::DiscoveredEndpoints(members, configured);
+  ASSERT_EQ(discovered.size(), 2U);
+  for (std::size_t i = 0; i < discovered.size(); ++i) {
+    EXPECT_EQ(discovered[i].url, view.endpoints[i + 1].endpoint.url);
+    view.endpoints[i + 1].discovered = true;
+  }
+  FailStatus(view.endpoints[2], Reason::kConnect);
+  verdict = Diagnose({.view = view, .discovers = true});
+  EXPECT_EQ(verdict.members.size(), 3U);
+  EXPECT_EQ(verdict.voters_working, 2);
+  EXPECT_EQ(verdict.Find(kMemberIds[3])->endpoint, discovered[1].url);
+  EXPECT_EQ(FindingOf(3).alert, "EtcdMemberUnreachable");
+}
+
+TEST_F(UnspecifiedRoster, DiscoveryLeavesOutASingleMemberAndPlaintext) {
+  const std::vector<config::Endpoint> configured = {view.endpoints[0].endpoint};
+  EXPECT_TRUE(etcd::DiscoveredEndpoints({members[0]}, {}).empty());
+  for (etcd::Member& member : members) member.client_urls = {"http://0.0.0.0:2379"};
+  EXPECT_TRUE(etcd::DiscoveredEndpoints(members, configured).empty());
+}
+
+TEST_F(UnspecifiedRoster, DiscoveryIsNotAdvisedWhenItIsOn) {
+  view.endpoints.resize(1);
+  verdict = Diagnose({.view = view});
+  const Remedy without_discovery = FindingOf(2).advice;
+  verdict = Diagnose({.view = view, .discovers = true});
+  EXPECT_EQ(FindingOf(2).cause, Cause::kNotCovered);
+  EXPECT_FALSE(FindingOf(2).advice == without_discovery);
+}
+
+TEST_F(UnspecifiedRoster, TheLocalMemberIsNotCalledADifferentMember) {
+  view.endpoints.resize(1);
+  view.endpoints[0].endpoint.url = kUrl;
+  AddDeadEndpoint();
+  AddDeadEndpoint();
+  verdict = Diagnose({.view = view});
+  EXPECT_TRUE(testing::HasParts(FindingOf(3).found, {"an endpoint that is down"}));
 }
 
 // As on k0s, only the local member can be queried.

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <array>
 
 #include "tests/unit/etcd/fixture.h"
@@ -45,6 +46,25 @@ TEST_F(SurveyTest, QueriesMembersDiscoveredFromTheMemberList) {
   EXPECT_EQ(servers_[1].Count(Rpc::kStatus), 1);
   servers_[1].Fail(Rpc::kStatus, failure_);
   EXPECT_EQ(survey().voters_working, 1);
+}
+
+TEST_F(SurveyTest, TriesThePeerHostOfAMemberThatAdvertisesAnUnspecifiedAddress) {
+  const std::string url = servers_[1].endpoint().url;
+  auto list = testing::MakeMemberListResponse({1, 2});
+  list.mutable_members(1)->set_clienturls(0, "http://0.0.0.0" + url.substr(url.rfind(':')));
+  list.mutable_members(1)->set_peerurls(0, "http://127.0.0.1:2380");
+  for (testing::FakeEtcd& server : servers_) server.SetMembers(list);
+  const auto is_tried = [&](const ClusterOptions& options) {
+    const ClusterView view =
+        SurveyMembers(options, TestClock(), Within(kPlenty), [](const auto&) {});
+    return std::ranges::any_of(view.endpoints,
+                               [&](const EndpointView& each) { return each.endpoint.url == url; });
+  };
+  EXPECT_TRUE(is_tried(options_));
+  ClusterOptions with_password = options_;
+  with_password.auth =
+      config::AuthConfig{.username = "root", .password = Secret::Literal("secret")};
+  EXPECT_FALSE(is_tried(with_password)) << "it would be sent in plaintext";
 }
 
 TEST_F(SurveyTest, SaysWhyThereIsNoMemberList) {
