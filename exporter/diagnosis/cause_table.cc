@@ -20,8 +20,7 @@ constexpr auto kCauseTable = std::to_array<CauseEntry>({
     {Cause::kNoLeader, 6, "the member has no leader",
      "it is probably partitioned from its peers; check the peer port, and check the member's log"},
     {Cause::kNoNewConnections, 7, "new connections are not accepted",
-     "check the firewall in front of its client port, and look for \"too many open files\" in its "
-     "log"},
+     "check its client port's firewall, and count its connections with `ss -tn sport = :2379`"},
     {Cause::kReplicationStuck, 8, "heartbeats arrive, but entries do not",
      "the network is probably dropping large packets; check the MTU between the members"},
     {Cause::kApplyStuck, 9, "Raft entries are not being applied",
