@@ -116,12 +116,15 @@ std::string DescribeDueTime(WallTime due, WallTime now) {
 std::string DescribeLastFailure(const std::vector<backup::Job>& jobs, WallTime now) {
   bool has_succeeded = false;
   for (auto job = jobs.rbegin(); job != jobs.rend(); ++job) {
-    has_succeeded = has_succeeded || job->state == backup::JobState::kSucceeded;
+    // A backup job is skipped only if another backup has the cluster's state.
+    const bool is_covered = job->state == backup::JobState::kSkipped &&
+                            job->order.action != config::RuleAction::kFreeSpace;
+    has_succeeded = has_succeeded || is_covered || job->state == backup::JobState::kSucceeded;
     if (job->state != backup::JobState::kFailed) continue;
     const WallTime ended = job->finished.value_or(job->created);
     if (has_succeeded && now - ended > kFailureShownFor) return "";
     const std::string when = Relative(ended, now);
-    return has_succeeded ? fmt::format("A job failed {}, and a later one succeeded.", when)
+    return has_succeeded ? fmt::format("A job failed {}, but a later one did not.", when)
                          : fmt::format("A job FAILED {}: {}", when, ToSingleLine(job->error, 2000));
   }
   return "";

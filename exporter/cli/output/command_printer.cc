@@ -241,9 +241,9 @@ bool NeedsPod(const Invocation& invocation) {
     return std::ranges::any_of(invocation.arguments,
                                [&](const std::string& word) { return word.starts_with(flag); });
   };
-  const bool reads_config = invocation.command.starts_with("backup ") ||
-                            invocation.command == "drill" ||
-                            (invocation.command == "keys restore" && has("--incident"));
+  const bool reads_config =
+      invocation.command.starts_with("backup ") || invocation.command == "drill" ||
+      (invocation.command == "keys restore" && has("--incident") && !has("--from"));
   const bool has_target = invocation.runs_elsewhere || has("--config.file") ||
                           has("--destination") || has("--endpoints");
   PosixFiles files;

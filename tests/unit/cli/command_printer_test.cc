@@ -202,6 +202,17 @@ void ExpectSameTarget(const ParsedLine& run, const ParsedLine& pasted) {
   }
 }
 
+TEST(CommandPrinter, DoesNotSendAFileOnTheNodeToThePod) {
+  setenv("ETCD_WARDEN_COMMAND", "/opt/etcd-warden/etcd-warden", 1);
+  setenv("ETCD_WARDEN_POD_COMMAND", "kubectl exec pod -- etcd-warden", 1);
+  ParsedLine run("status");
+  const std::string printed =
+      run.printer()({"keys restore", {"--incident", "1-a", "--from", "snap.db"}});
+  unsetenv("ETCD_WARDEN_COMMAND");
+  unsetenv("ETCD_WARDEN_POD_COMMAND");
+  EXPECT_EQ(printed.find("kubectl"), std::string::npos) << printed;
+}
+
 TEST(CommandPrinter, EverySuggestionInTheSourcesParsesAndKeepsTheTarget) {
   const testing::TempDir dir;
   const std::string file = dir.Write("warden.yaml",

@@ -50,6 +50,8 @@ TEST(RecentActivity, AFailureStaysUntilALaterJobHasSucceededAndADayHasPassed) {
   jobs.push_back(MakeEndedJob(backup::JobState::kSucceeded, failed + Seconds(60)));
   EXPECT_NE(DescribeLastFailure(jobs, failed + Seconds(120)), "");
   EXPECT_EQ(DescribeLastFailure(jobs, next_week), "");
+  jobs.back().state = backup::JobState::kSkipped;
+  EXPECT_EQ(DescribeLastFailure(jobs, next_week), "") << "another instance took the backup";
 }
 
 TEST(RecentActivity, RoutineJobsDoNotHideAFailure) {
