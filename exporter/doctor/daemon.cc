@@ -162,7 +162,7 @@ Finding JudgeWebhook(std::string_view metrics, WallTime now) {
     check.advice = "check the daemon's log and the runbook for " + Join(alerts, ", ");
   } else if (never) {
     check.severity = Severity::kNotChecked;
-    check.found = "no heartbeat has arrived from Alertmanager yet, so alerts may reach nobody";
+    check.found = "no heartbeat has arrived from Alertmanager yet, so alerts may not be delivered";
     check.advice =
         Remedy("to connect Prometheus and Alertmanager, see ", {"help", {"getting-started"}});
   } else {
