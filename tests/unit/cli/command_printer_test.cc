@@ -128,6 +128,17 @@ TEST(CommandPrinter, KeepsSudoOnlyIfThisCommandWasRunWithIt) {
   EXPECT_EQ(ParsedLine("status").printer()({"drill"}), "etcd-warden drill");
   unsetenv("SUDO_COMMAND");
 }
+
+TEST(CommandPrinter, DoesNotSendAFileOnTheNodeToThePod) {
+  setenv("ETCD_WARDEN_COMMAND", "/opt/etcd-warden/etcd-warden", 1);
+  setenv("ETCD_WARDEN_POD_COMMAND", "kubectl exec pod -- etcd-warden", 1);
+  ParsedLine run("status");
+  const std::string printed =
+      run.printer()({"keys restore", {"--incident", "1-a", "--from", "snap.db"}});
+  unsetenv("ETCD_WARDEN_COMMAND");
+  unsetenv("ETCD_WARDEN_POD_COMMAND");
+  EXPECT_EQ(printed.find("kubectl"), std::string::npos) << printed;
+}
 // NOLINTEND(concurrency-mt-unsafe)
 
 // Turns the source text of an argument list into words. An expression becomes "1".
@@ -200,17 +211,6 @@ void ExpectSameTarget(const ParsedLine& run, const ParsedLine& pasted) {
     if (uses_endpoints && !pasted.Values("--endpoints")) return;  // gets a placeholder
     EXPECT_TRUE(ClusterOfLine(pasted) == ClusterOfLine(run));
   }
-}
-
-TEST(CommandPrinter, DoesNotSendAFileOnTheNodeToThePod) {
-  setenv("ETCD_WARDEN_COMMAND", "/opt/etcd-warden/etcd-warden", 1);
-  setenv("ETCD_WARDEN_POD_COMMAND", "kubectl exec pod -- etcd-warden", 1);
-  ParsedLine run("status");
-  const std::string printed =
-      run.printer()({"keys restore", {"--incident", "1-a", "--from", "snap.db"}});
-  unsetenv("ETCD_WARDEN_COMMAND");
-  unsetenv("ETCD_WARDEN_POD_COMMAND");
-  EXPECT_EQ(printed.find("kubectl"), std::string::npos) << printed;
 }
 
 TEST(CommandPrinter, EverySuggestionInTheSourcesParsesAndKeepsTheTarget) {
