@@ -37,8 +37,8 @@ std::vector<std::string> ListHostFlags(const ClusterSurvey& survey, const Indexe
 }  // namespace
 
 std::string DescribeNonMember(const ClusterSurvey& survey, const MemberFacts& member) {
-  const std::string text = fmt::format("{} is not a member, but {} lists it", member.Label(),
-                                       DescribeListing(survey, member));
+  std::string text = fmt::format("{} is not a member, but {} lists it", member.Label(),
+                                 DescribeListing(survey, member));
   const std::string advice =
       "; to add it, pass --host " + ShellWord(member.Label()) + "=SSH-TARGET";
   if (member.host_facts) return text + advice;
