@@ -17,15 +17,19 @@ std::vector<config::Endpoint> FindSubstitutes(const Member& member, const Member
                                               const ClusterOptions& options) {
   std::vector<config::Endpoint> endpoints = DiscoveredEndpoints(members, options.endpoints);
   std::erase_if(endpoints, [&](const config::Endpoint& each) {
-    // The second round logs in at every endpoint, and this one is only inferred.
-    const bool is_verified = each.tls && !options.tls.insecure_skip_verify;
-    if (options.auth && !is_verified) return true;
     EndpointView view;
     view.endpoint = each;
     return !Advertises(member, view) ||
            std::ranges::count(member.client_urls, AddressOf(each.url), AddressOf) > 0;
   });
   return endpoints;
+}
+
+// The second round logs in at every endpoint. A member list must not make it send the password in
+// plaintext if the user has chosen TLS.
+bool WouldExposePassword(const config::Endpoint& endpoint, const ClusterOptions& options) {
+  return options.auth && !endpoint.tls &&
+         std::ranges::all_of(options.endpoints, &config::Endpoint::tls);
 }
 
 // Returns the untried client URLs of the members that have not responded.
@@ -50,7 +54,8 @@ std::vector<config::Endpoint> FindUntriedEndpoints(const MemberList& members,
     if (responded.contains(member.id)) continue;
     for (const std::string& url : member.client_urls) {
       const auto endpoint = config::ParseEndpoint(url);
-      if (endpoint.ok() && tried.insert(url).second) endpoints.push_back(*endpoint);
+      if (!endpoint.ok() || WouldExposePassword(*endpoint, options)) continue;
+      if (tried.insert(url).second) endpoints.push_back(*endpoint);
     }
   }
   return endpoints;

@@ -9,8 +9,9 @@
 namespace warden::etcd {
 
 // Queries the given endpoints, and then the client URLs of every listed member that did not
-// respond. Both rounds share the deadline. Unlike ObserveAll, this authenticates to every listed
-// member, even without TLS. `on_round` receives the endpoints of each round before it starts.
+// respond. Both rounds share the deadline. Unlike ObserveAll, this also authenticates to listed
+// members without TLS, provided that one of the given endpoints has none either. `on_round`
+// receives the endpoints of each round before it starts.
 using OnRound = std::function<void(const std::vector<config::Endpoint>&)>;
 ClusterView SurveyMembers(const ClusterOptions& options, const Clock& clock,
                           const Deadline& deadline, const OnRound& on_round);

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "tests/unit/etcd/fixture.h"
+#include "tests/unit/support/certificates.h"
 
 namespace warden::etcd {
 namespace {
@@ -64,7 +65,29 @@ TEST_F(SurveyTest, TriesThePeerHostOfAMemberThatAdvertisesAnUnspecifiedAddress) 
   ClusterOptions with_password = options_;
   with_password.auth =
       config::AuthConfig{.username = "root", .password = Secret::Literal("secret")};
-  EXPECT_FALSE(is_tried(with_password)) << "it would be sent in plaintext";
+  EXPECT_TRUE(is_tried(with_password)) << "the given endpoint has no TLS either";
+}
+
+TEST_F(SurveyTest, SendsNoPasswordInPlaintextIfTheEndpointsUseTls) {
+  const testing::TempDir directory;
+  testing::CertificateAuthority authority(directory);
+  const testing::CertificateFiles files = authority.Issue("server", {});
+  testing::FakeEtcd secure(
+      testing::FakeEtcdTls{.cert = files.cert, .key = files.key, .client_ca = {}});
+  auto list = testing::MakeMemberListResponse({1, 2});
+  list.mutable_members(1)->set_clienturls(0, servers_[1].endpoint().url);
+  secure.SetStatus(testing::MakeStatusResponse(1, 1, "3.6.4"));
+  secure.SetMembers(list);
+  ClusterOptions options = OptionsFor({secure.endpoint()});
+  options.tls.ca_file = authority.file();
+  const auto count_queried = [&] {
+    return SurveyMembers(options, TestClock(), Within(kPlenty), [](const auto&) {})
+        .endpoints.size();
+  };
+  EXPECT_EQ(count_queried(), 2U);
+  options.auth = config::AuthConfig{.username = "root", .password = Secret::Literal("secret")};
+  EXPECT_EQ(count_queried(), 1U);
+  EXPECT_EQ(servers_[1].Count(Rpc::kAuthenticate), 0);
 }
 
 TEST_F(SurveyTest, SaysWhyThereIsNoMemberList) {
