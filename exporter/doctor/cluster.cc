@@ -7,6 +7,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/diagnosis/verdict.h"
+#include "exporter/etcd/discovery.h"
 #include "exporter/etcd/errors.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/etcd/rights.h"
@@ -104,7 +105,7 @@ Finding JudgeUncovered(const etcd::Member& member, bool is_reached, const Cluste
                    (member.is_learner ? "" : ", because it counts towards the quorum");
     return check;
   }
-  const std::string urls = Join(member.client_urls, ", ");
+  const std::string urls = Join(etcd::ReachableClientUrls(member), ", ");
   if (is_reached && facts.config.discover) {
     check.severity = Severity::kOk;
     check.found = "discovered at " + urls;

@@ -19,21 +19,10 @@ bool IsUnspecified(const config::Endpoint& endpoint) {
   });
 }
 
-// Many guides let a member advertise 0.0.0.0 to clients. The host of its peer URL reaches it.
 MemberList WithReachableUrls(MemberList members) {
   // A single member is at the configured endpoint, and nothing depends on its peer URL being right.
   if (members.size() == 1) return members;
-  for (Member& member : members) {
-    if (member.peer_urls.empty()) continue;
-    const std::string host = "://" + HostIn(member.peer_urls.front()) + ":";
-    for (std::string& url : member.client_urls) {
-      for (const std::string_view any : {"://0.0.0.0:", "://[::]:"}) {
-        const std::size_t at = url.find(any);
-        if (at == std::string::npos) continue;
-        url.replace(at, any.size(), host);
-      }
-    }
-  }
+  for (Member& member : members) member.client_urls = ReachableClientUrls(member);
   return members;
 }
 
@@ -75,6 +64,19 @@ std::vector<config::Endpoint> WithoutSharedAddresses(const MemberList& members, 
 }
 
 }  // namespace
+
+std::vector<std::string> ReachableClientUrls(const Member& member) {
+  std::vector<std::string> urls = member.client_urls;
+  if (member.peer_urls.empty()) return urls;
+  const std::string host = "://" + HostIn(member.peer_urls.front()) + ":";
+  for (std::string& url : urls) {
+    for (const std::string_view any : {"://0.0.0.0:", "://[::]:"}) {
+      const std::size_t at = url.find(any);
+      if (at != std::string::npos) url.replace(at, any.size(), host);
+    }
+  }
+  return urls;
+}
 
 std::vector<config::Endpoint> DiscoveredEndpoints(const MemberList& members,
                                                   const std::vector<config::Endpoint>& configured) {

@@ -1,6 +1,7 @@
 // Which of the URLs that members advertise to dial.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "exporter/etcd/view.h"
@@ -9,6 +10,10 @@ namespace warden::etcd {
 
 // More are left out: a member list is somebody else's word, and every URL costs a connection.
 inline constexpr std::size_t kDiscoveredMax = 64;
+
+// The member's client URLs, with the host of its peer URL in place of 0.0.0.0 or [::]. Many guides
+// advertise those addresses.
+std::vector<std::string> ReachableClientUrls(const Member& member);
 
 // The members' client URLs that can be dialled and whose address (host and port, whatever the
 // scheme) is neither among `configured` nor twice; sorted by URL. A member that was never started

@@ -185,6 +185,15 @@ TEST_F(UnspecifiedRoster, AMemberThatIsDownIsFoundAtTheHostOfItsPeerUrl) {
   EXPECT_EQ(FindingOf(3).alert, "EtcdMemberUnreachable");
 }
 
+TEST_F(UnspecifiedRoster, AnAlertNamesTheAddressThatWasDialed) {
+  Pass(Seconds(60));
+  Stop(2);
+  Pass(Seconds(60));
+  const auto& incidents = history.incidents.incidents();
+  ASSERT_EQ(incidents.size(), 1U);
+  EXPECT_EQ(incidents[0].alerts.at(0).address, view.endpoints[2].endpoint.url);
+}
+
 TEST_F(UnspecifiedRoster, DiscoveryLeavesOutASingleMemberAndPlaintext) {
   const std::vector<config::Endpoint> configured = {view.endpoints[0].endpoint};
   EXPECT_TRUE(etcd::DiscoveredEndpoints({members[0]}, {}).empty());
