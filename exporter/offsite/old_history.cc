@@ -16,8 +16,10 @@ const backup::Brief* FindLastCopyOfOthers(const Round& round, std::uint64_t new_
 
 Status PinCopy(Round& round, const backup::Brief& copy, const backup::Hold& pin) {
   const DestinationRecords& records = round.destination.records();
-  if (records.HasUnreadableMarks(copy.id)) {
-    return {Code::kFailedPrecondition, "its current pins cannot be read, and would be replaced"};
+  if (records.HasUnknownMarks(copy.id)) {
+    return {Code::kFailedPrecondition, "its current pins cannot be read, and would be replaced",
+            "restore " + std::string(kMetaName) + "/" + MarksPrefix(copy.id) +
+                "* at the destination, or delete the damaged file to give up those pins"};
   }
   const Status local = backup::Pin(round.files(), round.directory(), copy.id, pin).status();
   if (local.code() != Code::kNotFound) WARDEN_RETURN_IF_ERROR(local);

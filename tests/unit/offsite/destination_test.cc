@@ -150,6 +150,21 @@ TEST_F(DestinationTest, PinsTheLastCopyOfAHistoryThatOnlyTheDestinationHas) {
   EXPECT_FALSE(marks.IsPinned(clock_.Now() + std::chrono::days(31)));
 }
 
+TEST_F(DestinationTest, AnAdoptionDoesNotReplaceADamagedPinRecord) {
+  const std::string id = Send(1).id;
+  dir_.Write("far/meta/" + MarksPrefix(id) + "1.json", "damaged");
+  SwitchToHost("staging");
+  StoreOf(kStaging, 2);
+  metrics::Instruments instruments;
+  Result<Round> round =
+      ReadDestination(source_, OpenDestination().config(), {}, {{}, instruments}, Patience());
+  ASSERT_TRUE(round.ok()) << round.status().message();
+  const backup::Brief* copy = FindLastCopyOfOthers(*round, kStaging);
+  ASSERT_NE(copy, nullptr);
+  EXPECT_FALSE(PinCopy(*round, *copy, backup::MakeOldHistoryPin(clock_.Now())).ok());
+  EXPECT_TRUE(OpenDestination().records().HasUnknownMarks(id)) << "retention keeps such a copy";
+}
+
 TEST_F(DestinationTest, RefusesTheSameIdWithAnotherKey) {
   const backup::Manifest owner = Store(1);
   ASSERT_TRUE(Copy().ok());
