@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
+#include "exporter/base/host.h"
 #include "exporter/base/text.h"
 #include "exporter/datadir/wal.h"
 #include "exporter/machine/preflight.h"
@@ -39,6 +41,22 @@ Findings CheckDataDisks(Files& files, const std::vector<machine::InstalledEtcd>&
     }
   }
   return findings;
+}
+
+void AddFullDisks(Files& files, diagnosis::Verdict& verdict) {
+  const auto installed = machine::FindInstalled(files, {.host = HostName()});
+  for (diagnosis::MemberVerdict& member : verdict.members) {
+    if (!installed.ok() || !member.listed || !member.answers) continue;
+    for (Finding& each : CheckDataDisks(files, *installed, {*member.listed})) {
+      if (each.severity != Severity::kWarning) continue;  // `doctor` reports an unreadable disk
+      member.faults.emplace_back("is running out of disk space");
+      each.severity = Severity::kError;
+      each.member_id = member.id;
+      each.member = member.Label();
+      each.found = each.member + ": " + each.found;
+      verdict.findings.insert(verdict.findings.begin(), std::move(each));
+    }
+  }
 }
 
 }  // namespace warden::doctor

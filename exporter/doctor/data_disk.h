@@ -6,6 +6,7 @@
 
 #include "exporter/base/files.h"
 #include "exporter/base/finding.h"
+#include "exporter/diagnosis/verdict.h"
 #include "exporter/etcd/view.h"
 #include "exporter/machine/installed.h"
 
@@ -14,5 +15,9 @@ namespace warden::doctor {
 // Warns about each data or WAL directory of `members` that has less space than one WAL file.
 Findings CheckDataDisks(Files& files, const std::vector<machine::InstalledEtcd>& installed,
                         const etcd::MemberList& members);
+
+// Marks each local member with such a directory as unhealthy. It still serves reads, but etcd exits
+// as soon as a write fails.
+void AddFullDisks(Files& files, diagnosis::Verdict& verdict);
 
 }  // namespace warden::doctor

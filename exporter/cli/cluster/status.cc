@@ -8,7 +8,6 @@
 #include "exporter/base/act_as_owner.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/deployment.h"
-#include "exporter/base/host.h"
 #include "exporter/base/interruption.h"
 #include "exporter/base/terminal.h"
 #include "exporter/base/text.h"
@@ -398,23 +397,6 @@ void SuggestLeader(diagnosis::Verdict& verdict) {
        .found = "all members can be checked only on the host of the leader, " + leader->Label()});
 }
 
-// A member with a full disk still serves reads, but etcd exits as soon as a write fails.
-void AddFullDisks(Files& files, diagnosis::Verdict& verdict) {
-  const auto installed = machine::FindInstalled(files, {.host = HostName()});
-  for (diagnosis::MemberVerdict& member : verdict.members) {
-    if (!installed.ok() || !member.listed || !member.answers) continue;
-    for (Finding& each : doctor::CheckDataDisks(files, *installed, {*member.listed})) {
-      if (each.severity != Severity::kWarning) continue;  // `doctor` reports an unreadable disk
-      member.faults.emplace_back("is running out of disk space");
-      each.severity = Severity::kError;
-      each.member_id = member.id;
-      each.member = member.Label();
-      each.found = each.member + ": " + each.found;
-      verdict.findings.insert(verdict.findings.begin(), std::move(each));
-    }
-  }
-}
-
 int RunStatus(Console& console, const StatusFlags& flags) {
   // The chart's pod disappears with etcd's data, so only its backups on the node show the loss.
   const setup::TargetScope scope{.containers = setup::ContainerUse::kAskDaemon,
@@ -460,7 +442,7 @@ int RunStatus(Console& console, const StatusFlags& flags) {
     const auto down =
         doctor::ExplainDownMembers(doctor::FindDownEtcds(MachineFiles(), verdict), verdict);
     doctor::AddHostProblems(MachineFiles(), clock.Now(), verdict);
-    AddFullDisks(MachineFiles(), verdict);
+    doctor::AddFullDisks(MachineFiles(), verdict);
     SuggestLeader(verdict);
     const Findings credentials =
         doctor::CheckCredentialCopies(MachineFiles(), target.cluster.tls, use, clock.Now());

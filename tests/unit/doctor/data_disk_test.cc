@@ -29,5 +29,27 @@ TEST(DataDisks, AreReportedWhenFullAndOnlyForThisCluster) {
   EXPECT_TRUE(testing::HasParts(findings[1].found, {"/wal"}));
 }
 
+TEST(DataDisks, MakeAMemberUnhealthyWhenFull) {
+  testing::MemoryFiles files;
+  const etcd::Member listed = testing::MakeMember(1);
+  ASSERT_TRUE(files.MakeDirectories("/etc/systemd/system").ok());
+  const std::string unit =
+      "[Service]\nExecStart=/usr/bin/etcd --data-dir=/data --initial-advertise-peer-urls=" +
+      listed.peer_urls.at(0) + "\n";
+  ASSERT_TRUE(WriteAtomically(files, "/etc/systemd/system/etcd.service", unit).ok());
+  diagnosis::Verdict verdict;
+  diagnosis::MemberVerdict& member = verdict.members.emplace_back();
+  member.listed = listed;
+  member.state = diagnosis::MemberState::kWorks;
+  member.answers = true;
+
+  files.SetFreeBytes(100'000'000);
+  AddFullDisks(files, verdict);
+  EXPECT_TRUE(verdict.IsHealthy());
+  files.SetFreeBytes(1'000'000);
+  AddFullDisks(files, verdict);
+  EXPECT_FALSE(verdict.IsHealthy());
+}
+
 }  // namespace
 }  // namespace warden::doctor
