@@ -250,6 +250,7 @@ class WithoutTls(NodeTest):
             screen = self.type(node, "status", "-w", "summary").stdout
             self.assertIn(f"{INSTALLED} does not match this etcd", screen)
             self.assertNotIn("etcd-warden init", screen)
+            self.assertIn(f"{INSTALLED} does not match this etcd", self.type(node, "status").stderr)
         stopped = {
             "etc/systemd/system/etcd.service": "[Service]\n"
             "ExecStart=/usr/bin/etcd --data-dir=/var/lib/e",

@@ -191,6 +191,16 @@ bool IsNodeTool() {
   return !GetVariable(kCommandVariable).empty();
 }
 
+// Returns an empty string unless this host has a configuration that is for another etcd.
+std::string DescribeUnmatchedConfig(const setup::Target& target) {
+  if (target.is_named || target.workload || !target.config_file.empty()) return "";
+  const std::string file = setup::FindConfigFile(MachineFiles());
+  if (file.empty()) return "";
+  return file +
+         " does not match this etcd, so it is not backed up from this host, and data loss is not "
+         "checked";
+}
+
 health::RecoveryReport ReportRecovery(const setup::Target& target,
                                       const diagnosis::Verdict& verdict,
                                       health::DaemonState daemon) {
@@ -214,11 +224,8 @@ health::RecoveryReport ReportRecovery(const setup::Target& target,
     if (!target.is_named) {
       if (auto abandoned = doctor::FindAbandonedBackups(MachineFiles(), verdict.cluster_id))
         return {*std::move(abandoned)};
-      const std::string file = setup::FindConfigFile(MachineFiles());
-      if (!file.empty() && !target.workload) {
-        all.text = file +
-                   " does not match this etcd, so it is not backed up from this host, and data "
-                   "loss is not checked";
+      all.text = DescribeUnmatchedConfig(target);
+      if (!all.text.empty()) {
         all.next_step =
             "if its addresses have changed, update `endpoints` in that file and restart the "
             "service; otherwise, add this cluster to the file";
@@ -309,6 +316,8 @@ void PrintStatus(Console& console, Format format, const setup::Target& target,
     // With flags alone, the output stays a drop-in for etcdctl's.
     console.out << FormatClusterHeadline(cluster, verdict, facts.now) << "\n"
                 << FormatRecoveryScreen(report.recovery, report.others, console) << activity;
+  } else if (const std::string text = DescribeUnmatchedConfig(target); !text.empty()) {
+    Note(console, text);
   }
   for (const Finding& each : notes) {
     if (each.severity >= Severity::kNotChecked) Note(console, FormatFindingLine(console, each));
