@@ -201,6 +201,10 @@ class Screens(ArchiveTest):
         )
         self.assertTrue(self.look_at("keys show /shop/cart --before-deletion").endswith("1\n"))
 
+        self.configure(self.etcd, schedules=[{"cron": "0 0 1 8 *"}])
+        for line in ("backup list", "status"):
+            self.assertNotIn("next backup is due", self.look_at(line), "before a reload")
+
         warden.stop()
         for line in ("backup list", "status"):
             self.assertNotIn("next backup", self.look_at(line))

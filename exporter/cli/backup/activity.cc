@@ -13,6 +13,7 @@
 #include "exporter/base/wording.h"
 #include "exporter/cli/output/backup_screen.h"
 #include "exporter/cli/output/screen.h"
+#include "exporter/doctor/running_daemon.h"
 #include "exporter/health/incident_store.h"
 #include "exporter/offsite/share.h"
 
@@ -111,6 +112,23 @@ Result<DaemonActivity> ReadDaemonActivity(const config::ClusterConfig& cluster) 
 std::string DescribeDueTime(WallTime due, WallTime now) {
   if (now - due > backup::kLate) return "overdue by " + Span(now - due);
   return due - now < Seconds(1) ? "due now" : "due " + Relative(due, now);
+}
+
+Finding DescribeSchedule(const std::string& config_file, const config::ClusterConfig& cluster,
+                         WallTime due, WallTime now) {
+  const Result<doctor::DaemonReport> daemon =
+      doctor::AskDaemon(config_file, cluster, doctor::DaemonTopic::kItself,
+                        {.at = MachineClock().Steady() + Seconds(2), .stop = {}});
+  const Result<config::ValidConfig> config = config::Load(config_file);
+  // Version 0.1 sends no digest.
+  if (daemon.ok() && config.ok() && !daemon->config_digest.empty() &&
+      daemon->config_digest != doctor::ConfigDigest(*config)) {
+    return {.severity = Severity::kNote,
+            .subject = "schedule",
+            .found = "the next backup is unknown: the daemon has not loaded this configuration",
+            .advice = Remedy("", {"doctor"}, " says whether it needs a reload or a restart")};
+  }
+  return {.subject = "schedule", .found = "the next backup is " + DescribeDueTime(due, now)};
 }
 
 std::string DescribeLastFailure(const std::vector<backup::Job>& jobs, WallTime now) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "exporter/backup/jobs.h"
+#include "exporter/base/finding.h"
 #include "exporter/cli/output/console.h"
 #include "exporter/config/config.h"
 #include "exporter/diagnosis/incident.h"
@@ -25,6 +26,11 @@ Result<DaemonActivity> ReadDaemonActivity(const config::ClusterConfig& cluster);
 
 // Returns text such as "due in 12 min" or "overdue by 3 h".
 std::string DescribeDueTime(WallTime due, WallTime now);
+
+// The line of `status` about the next backup. `due` follows from the file, so it is not shown if
+// the running daemon has loaded other settings.
+Finding DescribeSchedule(const std::string& config_file, const config::ClusterConfig& cluster,
+                         WallTime due, WallTime now);
 
 // A sentence about the newest failed job, or an empty string if there is none. A failure is left
 // out once it is a day old and a later job has succeeded.

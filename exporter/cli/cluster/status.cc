@@ -248,8 +248,9 @@ Result<DaemonActivity> ReadActivityAsOwner(const config::ClusterConfig& cluster)
 }
 
 // Adds the next backup to the checklist. Returns the recent jobs and incidents for --verbose.
-std::string ReportActivity(const Console& console, const config::ClusterConfig& cluster,
+std::string ReportActivity(const Console& console, const setup::Target& target,
                            health::DaemonState daemon, health::RecoveryReport& report) {
+  const config::ClusterConfig& cluster = target.cluster;
   const bool shows_next = console.is_screen() && daemon == health::DaemonState::kRunning;
   if (!cluster.backup || report.recovery.is_uniform() || !(shows_next || console.is_verbose))
     return "";
@@ -261,8 +262,7 @@ std::string ReportActivity(const Console& console, const config::ClusterConfig& 
   const WallTime now = report.recovery.now;
   if (shows_next && activity->next_run) {
     report.others.push_back(
-        {.subject = "schedule",
-         .found = "the next backup is " + DescribeDueTime(*activity->next_run, now)});
+        DescribeSchedule(target.config_file, cluster, *activity->next_run, now));
   }
   return console.is_verbose ? FormatRecentActivity(*activity, console) : "";
 }
@@ -298,7 +298,7 @@ void PrintStatus(Console& console, Format format, const setup::Target& target,
   }
   health::RecoveryReport report = ReportRecovery(target, verdict, result.daemon);
   const std::string activity =
-      format == Format::kJson ? "" : ReportActivity(console, target.cluster, result.daemon, report);
+      format == Format::kJson ? "" : ReportActivity(console, target, result.daemon, report);
   Findings notes = result.credentials;
   notes.insert(notes.end(), verdict.unchecked.begin(), verdict.unchecked.end());
   if (console.is_screen()) {
