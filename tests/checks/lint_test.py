@@ -4,6 +4,7 @@
 Shell scripts of any age must at least parse.
 """
 
+import contextlib
 import re
 import runpy
 import subprocess
@@ -157,6 +158,25 @@ class LintTest(unittest.TestCase):
         self.assertEqual(self.lint(), (0, set()))
         self.write("exporter/new.h", "#pragma once\n\nint wrong_name();\n")
         self.assertEqual(self.lint(), (1, {("exporter/new.h", "clang-tidy")}))
+
+    def test_a_finding_in_one_file_neither_hides_itself_nor_repeats_its_neighbours(self) -> None:
+        self.write("exporter/good.cc", "int GoodName();\n")
+        self.write("exporter/bad.cc", "int wrong_name();\n")
+        for _ in range(2):
+            self.assertEqual(self.lint(), (1, {("exporter/bad.cc", "clang-tidy")}))
+        lint = runpy.run_path(str(LINT))
+        with contextlib.chdir(self.tree):
+            entry = lint["cache_entry"](Path("exporter/good.cc"), ROOT / "build" / "dev")
+        self.assertTrue(entry.exists())
+
+    def test_a_source_is_checked_again_if_an_indirect_header_changes(self) -> None:
+        self.write("exporter/new.cc", '#include "exporter/old.h"\n\nvoid Use(Value value) {}\n')
+        self.write("exporter/old.h", '#include "exporter/value.h"\n')
+        self.write("exporter/value.h", "#pragma once\n\nstruct Value {};\n")
+        self.assertEqual(self.lint(), (0, set()))
+        expensive = "struct Value {\n  Value(const Value& other);\n};\n"
+        self.write("exporter/value.h", f"#pragma once\n\n{expensive}")
+        self.assertEqual(self.lint(), (1, {("exporter/new.cc", "clang-tidy")}))
 
     def test_a_released_file_is_checked_if_it_or_the_settings_change_and_with_all(self) -> None:
         self.write("tests/a.py", "import os\n")
