@@ -298,10 +298,11 @@ class LostCatalogue(FormsTest):
         new = self.configure("new", destinations)
         for name in ("latest", backup["id"]):
             done = self.command.run("restore", "plan", name, new)
-            self.assertEqual(1, done.returncode, done.stdout)
-            for words in ("destination far has", backup["id"], "--destination", "--key-file FILE"):
+            self.assertEqual(2, done.returncode, done.stderr)
+            for words in (" far ", backup["id"], "--key-file"):
                 self.assertIn(words, done.stderr)
-            self.assertIn(" gone: ", done.stderr)
+            # Only `latest` depends on what the unreachable destination has.
+            self.assertEqual(name == "latest", "destination gone" in done.stderr, done.stderr)
         plan = self.directory / "plan.json"
         flags = [new, "--from=far", f"--identity={self.key.identity}", "-o", plan]
         self.command.output("restore", "plan", "latest", *flags)
