@@ -67,7 +67,9 @@ class Bundle(VersionTest):
             }
         for name, text in files.items():
             self.assertNotIn(CANARY, (name + text).lower(), name)
-        self.assertEqual(len(json.loads(done.stdout)), len(json.loads(files["findings.json"])))
+        # The recovery checklist only summarizes the findings.
+        findings = [each for each in json.loads(done.stdout) if "recoverability" not in each]
+        self.assertEqual(len(findings), len(json.loads(files["findings.json"])))
         return files
 
     def test_nothing_leaks_while_etcd_is_up_or_down(self) -> None:
