@@ -92,7 +92,11 @@ class Manifests(unittest.TestCase):
 
     def test_they_are_what_helm_would_install(self) -> None:
         done = template(KUBERNETES / "values.yaml")
-        rendered = one(load_all(done.stdout), "Deployment")["spec"]["template"]["spec"]
+        # The manifests have their own release name and namespace, which hints quote.
+        text = done.stdout.replace(
+            "-n warden-system exec deployment/warden-", "-n etcd-warden exec deployment/"
+        )
+        rendered = one(load_all(text), "Deployment")["spec"]["template"]["spec"]
         plain = one(objects("etcd-warden.yaml"), "Deployment")["spec"]["template"]["spec"]
         self.assertEqual(rendered["containers"], plain["containers"])
 
