@@ -45,7 +45,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} has a CORRUPT alarm{{ with $labels.member }} for member {{ . }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}etcd has detected inconsistent data and raised the alarm. All writes fail. First step: run `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}` to confirm which member differs, and then replace it.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdAlarmCorrupt.md
   - alert: EtcdAlarmNoSpace
@@ -55,7 +55,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} has a NOSPACE alarm{{ with $labels.member }} on member {{ . }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}A database has reached its quota, and the alarm stays until it is disarmed. All writes fail; reads and deletions work. First step: run `etcd-warden defragment --dry-run --cluster {{ $labels.etcd_cluster }}` to see how much space can be reclaimed. If old revisions fill the database, add `--compact-after 1s`, which discards them.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdAlarmNoSpace.md
   - alert: EtcdClusterUnreachable
@@ -70,7 +70,7 @@ groups:
         {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}No member responds to any request. The cluster is down or unreachable from etcd-warden. First step: check that etcd is running, then run `etcd-warden doctor --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdClusterUnreachable.md
   - alert: EtcdDataLost
@@ -80,7 +80,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} appears to have lost data
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The cluster is empty, was rolled back or has a new ID, and etcd-warden has no record of a restore. Clients are seeing stale or missing data. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDataLost.md
   - alert: EtcdEndpointWrongCluster
@@ -91,7 +91,7 @@ groups:
       summary: an endpoint of etcd cluster {{ $labels.etcd_cluster }} belongs to another cluster{{ with $labels.member }}; check {{ . }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}A configured endpoint reports a different cluster ID. Clients of this endpoint are using a different cluster. First step: check the address, and whether this server was started without its data.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEndpointWrongCluster.md
   - alert: EtcdFrequentLeaderChanges
@@ -103,7 +103,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} has frequent leader elections
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Restarts and maintenance do not explain the elections of the last 15 minutes. Each election stops writes for about a second. First step: check disk latency, CPU and network on the member that keeps losing leadership.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdFrequentLeaderChanges.md
   - alert: EtcdHashMismatch
@@ -113,7 +113,7 @@ groups:
       summary: the members of etcd cluster {{ $labels.etcd_cluster }} have different data{{ with $labels.member }}; check {{ . }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The last consistency check or backup found different hashes at the same revision. Members are serving inconsistent data. First step: run `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}` to confirm which member differs, and then replace it.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashMismatch.md
   - alert: EtcdMemberAtRisk
@@ -128,7 +128,7 @@ groups:
         {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Fsyncs take over 1 second on average, or many calls fail. If this continues, requests may slow down and the member may fail. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberAtRisk.md
   - alert: EtcdMemberAtRisk
@@ -143,7 +143,7 @@ groups:
         {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The problem in the `cause` label persists. If this continues, requests may slow down and the member may fail. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberAtRisk.md
   - alert: EtcdMemberNotWorking
@@ -156,7 +156,7 @@ groups:
         {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Reads through this member fail or take over 3 seconds, or it refuses new connections. Clients of this member hang or must fail over. First step: check the member's log.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotWorking.md
   - alert: EtcdMemberRestarting
@@ -168,7 +168,7 @@ groups:
       summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} keeps restarting
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}etcd has restarted several times within 15 minutes. Each restart disconnects the member's clients. First step: check the log before the last restart, the liveness probe and the memory limit.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberRestarting.md
   - alert: EtcdMemberUnreachable
@@ -183,7 +183,7 @@ groups:
         {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The voting member has been down for too long, or another is failing or in maintenance too. Clients of this member hang or must fail over. First step: check that the host is up and etcd is running, then check its log and disk space.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
   - alert: EtcdMemberUnreachable
@@ -198,7 +198,7 @@ groups:
         {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The member does not respond on any endpoint, while the others have quorum. Clients of this member hang or must fail over. First step: check that the host is up and etcd is running, then check its log and disk space.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
   - alert: EtcdNoFaultTolerance
@@ -211,7 +211,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} will lose quorum if one more member fails
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Of three or more voting members, just enough have been healthy and connected for too long. The cluster is still available. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoFaultTolerance.md
   - alert: EtcdNoFaultTolerance
@@ -224,7 +224,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} will lose quorum if one more member fails
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Of three or more voting members, just enough are healthy and connected, and no alert about a member explains it. The cluster is still available. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoFaultTolerance.md
   - alert: EtcdQuorumLost
@@ -237,7 +237,7 @@ groups:
         {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Some members respond, but no voting member can serve a linearizable read. Writes and consistent reads fail or time out. First step: start the members that are down; if that fails, run `etcd-warden recover --dry-run --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuorumLost.md
   - alert: EtcdSplitView
@@ -248,7 +248,7 @@ groups:
       summary: the members of etcd cluster {{ $labels.etcd_cluster }} disagree about the member list or the leader
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Members report different member lists or different leaders in one Raft term, or share an ID. Members are serving inconsistent data. First step: compare `etcd-warden member list --endpoints URL` for each endpoint.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdSplitView.md
   - alert: EtcdWritesStalled
@@ -259,7 +259,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} is not committing writes
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Reads succeed, but writes are pending and nothing has been committed for 3 seconds. All writes fail. First step: the network is probably dropping large packets; check the MTU between the members, and then their disks.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWritesStalled.md
 - name: etcd-warden-archive
@@ -280,7 +280,7 @@ groups:
       summary: the continuous archive of etcd cluster {{ $labels.etcd_cluster }} is {{ if lt $value 1e9 }}{{ $value | humanizeDuration }} {{ end }}behind
       description: |-
         Recent writes have not been archived and would be lost in a restore.{{ $m := "alert='EtcdArchiveBehind'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }} Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}{{ end }} First step: check the backup disk and the access to etcd with `etcd-warden doctor --cluster {{ $labels.etcd_cluster }}`.
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }} Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ end }}{{ end }} First step: check the backup disk and the access to etcd with `etcd-warden doctor --cluster {{ $labels.etcd_cluster }}`.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveBehind.md
   - alert: EtcdArchiveCopyFailing
     expr: |-
@@ -309,7 +309,7 @@ groups:
       summary: the continuous archive of etcd cluster {{ $labels.etcd_cluster }} is damaged{{ with $labels.destination }} at {{ . }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ end }}
         {{- else }}Archive files are missing or corrupt and could not be repaired.{{ end }} Times between the damage and the next backup cannot be restored from this location. First step: see what is still recoverable with `etcd-warden backup ranges --cluster {{ $labels.etcd_cluster }}`.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdArchiveDamaged.md
   - alert: EtcdArchiveQuarantined
@@ -334,7 +334,7 @@ groups:
       summary: '{{ $labels.destination }} has incomplete backups of etcd cluster {{ $labels.etcd_cluster }}'
       description: |-
         {{ $m := "alert='EtcdDestinationIncomplete'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ end }}
         {{- else }}The destination has lost backups, or is too far behind the local archive.{{ end }} First step: see what it can restore with `etcd-warden backup ranges --cluster {{ $labels.etcd_cluster }}`, and look for a lifecycle rule or job that deletes its files.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDestinationIncomplete.md
   - alert: EtcdMassDeletion
@@ -404,7 +404,7 @@ groups:
       summary: backups of etcd cluster {{ $labels.etcd_cluster }} cannot be copied to {{ $labels.destination }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ end }}
         {{- else }}The last upload failed, or the destination could not be listed.{{ end }} New backups and changes may exist only on this host. First step: check the destination's credentials, network or mount; `etcd-warden doctor --cluster {{ $labels.etcd_cluster }}` tests an upload.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupCopyFailing.md
   - alert: EtcdBackupCopyMissing
@@ -434,7 +434,7 @@ groups:
       summary: the newest copy of etcd cluster {{ $labels.etcd_cluster }} at {{ $labels.destination }} is too old
       description: |-
         The destination is {{ $value | humanizeDuration }} behind the latest local backup, and losing the backup host would lose all newer ones.{{ $m := "alert='EtcdBackupCopyFailing'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }} Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}{{ end }} First step: test an upload with `etcd-warden doctor --cluster {{ $labels.etcd_cluster }}`.
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }} Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ end }}{{ end }} First step: test an upload with `etcd-warden doctor --cluster {{ $labels.etcd_cluster }}`.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupCopyTooOld.md
   - alert: EtcdBackupDamaged
     expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdBackupDamaged"}
@@ -443,7 +443,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} has damaged backups
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ end }}
         {{- else }}A manifest or snapshot is missing, or the two do not match.{{ end }} First step: see which with `etcd-warden backup list --cluster {{ $labels.etcd_cluster }}`, and check for disk errors and manual changes in the backup directory.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupDamaged.md
   - alert: EtcdBackupFailing
@@ -459,7 +459,7 @@ groups:
       summary: the last backup of etcd cluster {{ $labels.etcd_cluster }} failed
       description: |-
         {{ $m := "alert='EtcdBackupFailing'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ end }}
         {{- else }}The backup started at {{ $value | humanizeTimestamp }} failed or was quarantined.{{ end }} Earlier backups are kept. First step: fix the cause, which `etcd-warden doctor --cluster {{ $labels.etcd_cluster }}` helps to find, and then run `etcd-warden backup take --cluster {{ $labels.etcd_cluster }}`.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupFailing.md
   - alert: EtcdBackupLost
@@ -482,7 +482,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} has no backup
       description: |-
         There is no backup to restore from.{{ $m := "alert='EtcdBackupFailing'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }} Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}{{ end }} First step: run `etcd-warden backup take --cluster {{ $labels.etcd_cluster }}`, and fix any error that it reports.
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }} Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ end }}{{ end }} First step: run `etcd-warden backup take --cluster {{ $labels.etcd_cluster }}`, and fix any error that it reports.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupMissing.md
   - alert: EtcdBackupQuarantined
     expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdBackupQuarantined"}
@@ -549,7 +549,7 @@ groups:
       summary: the newest backup of etcd cluster {{ $labels.etcd_cluster }} is {{ $value | humanizeDuration }} old
       description: |-
         That is more than the objective or the schedule allows.{{ $m := "alert='EtcdBackupFailing'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }} Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}{{ end }} First step: run `etcd-warden backup take --cluster {{ $labels.etcd_cluster }}`, and fix any error that it reports.
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }} Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ end }}{{ end }} First step: run `etcd-warden backup take --cluster {{ $labels.etcd_cluster }}`, and fix any error that it reports.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupTooOld.md
   - alert: EtcdBackupUnknown
     expr: |-
@@ -563,7 +563,7 @@ groups:
       summary: the backup directory of etcd cluster {{ $labels.etcd_cluster }} cannot be read
       description: |-
         {{ $m := "alert='EtcdBackupUnknown'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ end }}
         {{- else }}The state of the backups is unknown.{{ end }} New backups fail, and the other backup alerts cannot fire. First step: check the disk or file server of the backup directory with `df` and `dmesg`, and the directory's permissions.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackupUnknown.md
   - alert: EtcdRecoveryCheckFailed
@@ -574,7 +574,7 @@ groups:
       summary: 'etcd cluster {{ $labels.etcd_cluster }} may not be recoverable: the {{ $labels.cause }} check has failed'
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRecoveryCheckFailed.md
 - name: etcd-warden-certificates
@@ -658,7 +658,7 @@ groups:
       summary: the last restore drill of etcd cluster {{ $labels.etcd_cluster }} failed
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ end }}
         {{- else }}The test restore did not produce a running etcd that matches the backup.{{ end }} A backup found to be corrupt is quarantined. First step: fix the cause, and repeat the drill with `etcd-warden drill latest --cluster {{ $labels.etcd_cluster }}`.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRestoreDrillFailed.md
   - alert: EtcdRestoreDrillOverdue
@@ -867,7 +867,7 @@ groups:
       summary: '{{ if $labels.member_id }}member {{ or $labels.member $labels.member_id }} of {{ end }}etcd cluster {{ $labels.etcd_cluster }} is not fully checked: {{ $labels.cause }}'
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ end }}
         {{- else }}A check lacks its input, such as a member's metrics or its quota.{{ end }} The related alerts cannot fire. First step: see what is missing with `etcd-warden doctor --cluster {{ $labels.etcd_cluster }}`.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdCheckDisabled.md
   - alert: EtcdDowngradeInProgress
@@ -951,7 +951,7 @@ groups:
       summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} is lagging
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The member has not applied many committed entries. Reads from this member may be slow or stale. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberLagging.md
   - alert: EtcdMemberNoLeader
@@ -989,7 +989,7 @@ groups:
       summary: member {{ $labels.member_id }} of etcd cluster {{ $labels.etcd_cluster }} was added and never started
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The voting member has still not joined, or another member is failing too. The member is not serving clients. Unless it is a learner, it affects the quorum size. First step: start the member, or remove it with `etcd-warden member remove {{ $labels.member_id }} --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnstarted.md
   - alert: EtcdMemberUnstarted
@@ -1002,7 +1002,7 @@ groups:
       summary: member {{ $labels.member_id }} of etcd cluster {{ $labels.etcd_cluster }} was added and never started
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The member is in the member list, but has never joined. The member is not serving clients. Unless it is a learner, it affects the quorum size. First step: start the member, or remove it with `etcd-warden member remove {{ $labels.member_id }} --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnstarted.md
   - alert: EtcdMembersUnexpected
@@ -1013,7 +1013,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} does not have the configured number of members
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ end }}
         {{- else }}The member count differs from the configuration.{{ end }} A removed member was not replaced, or an unexpected one has joined. First step: run `etcd-warden member list --cluster {{ $labels.etcd_cluster }}`.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMembersUnexpected.md
   - alert: EtcdRevisionDivergence
@@ -1024,7 +1024,7 @@ groups:
       summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} has diverged from the other members
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Its revision differs from theirs at the same applied Raft index. Members are serving inconsistent data. First step: run `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}` to confirm which member differs, and then replace it.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRevisionDivergence.md
   - alert: EtcdVersionSkew
@@ -1035,7 +1035,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} runs different versions of etcd
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ end }}
         {{- else }}An upgrade appears to be incomplete.{{ end }} First step: finish the upgrade, one member at a time. Mixed versions are acceptable for hours, but not for days.
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdVersionSkew.md
 - name: etcd-warden-storage
@@ -1070,7 +1070,7 @@ groups:
       summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} will reach its database quota within an hour
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The database uses over 20% of the quota, and has grown at that pace for the last minutes. Writes will be rejected once the database is full. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseFilling.md
   - alert: EtcdDatabaseSizeSkew
@@ -1081,7 +1081,7 @@ groups:
       summary: the databases of etcd cluster {{ $labels.etcd_cluster }} have very different sizes{{ with $labels.member }}; check {{ . }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}One member uses over 100 MB and 1.5 times as much space as another, and their key counts or compaction revisions differ. Members may have inconsistent data. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseSizeSkew.md
   - alert: EtcdDefragmentationRecommended
@@ -1107,7 +1107,7 @@ groups:
       summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} has almost reached its database quota
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The database file is almost as large as the quota. Writes will be rejected once the database is full. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaCritical.md
   - alert: EtcdQuotaHigh
@@ -1120,7 +1120,7 @@ groups:
       summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} is approaching its database quota
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ .finding_rest }} {{ .effect }} First step: {{ .step }}{{ .step_rest }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The database file takes up most of the quota. Writes will be rejected once the database is full. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaHigh.md
   - alert: EtcdQuotaProjected

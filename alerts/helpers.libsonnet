@@ -61,7 +61,9 @@ function(config)
         if otherwise == '' then '' else '\n{{- else }}' + text.content(otherwise),
         '{{ end }}',
       ]),
-    finding: 'Diagnosis: {{ .finding }}{{ .finding_rest }}',
+    // The second label is usually absent, which older versions of vmalert print as "<no value>".
+    finding: 'Diagnosis: {{ .finding }}{{ or .finding_rest "" }}',
+    firstStep: 'First step: {{ .step }}{{ or .step_rest "" }}',
     // The daemon's finding, for an alert whose first step is always the same.
     diagnosis(alert, otherwise):: self.quote(alert, self.finding, otherwise),
     // The same as a further sentence, which may be absent.

@@ -10,7 +10,7 @@ function(c, w, p)
       summary: '%s may not be recoverable: the {{ $labels.cause }} check has failed' % w.clusterName,
       description: w.quote(
         null,
-        w.finding + ' First step: {{ .step }}{{ .step_rest }}',
+        w.finding + ' ' + w.firstStep,
         'First step: run %s.' % w.command('status')
       ),
     },
