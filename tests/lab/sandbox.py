@@ -111,6 +111,7 @@ def write_accounts(machine: Machine) -> None:
     machine.write(
         "/etc/sudoers",
         f'Defaults secure_path="{machine.environment["PATH"]}"\n'
+        "root ALL=(ALL) ALL\n"
         f"{OPERATOR} ALL=(ALL) NOPASSWD: ALL\n",
         0o440,
     )
