@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "exporter/etcd/errors.h"
+#include "exporter/etcd/membership.h"
 
 namespace warden::etcd {
 namespace {
