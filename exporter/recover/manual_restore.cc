@@ -146,8 +146,14 @@ Status ProposeManualRestore(const ClusterSurvey& survey, const Decision& decisio
   for (const std::size_t i : decision.to_restore)
     (survey.members[i].host_facts ? own : others).push_back(i);
   if (own.empty()) {
-    return Refusal("this host has no member, so it is unknown how etcd is stopped and started",
-                   {"run this command on a member's host, or see ", {"help", {"manual-restore"}}});
+    return Refusal(
+        "no service or static pod on this host runs a member, so it is unknown how etcd is stopped "
+        "and started",
+        {"run this command on a member's host. If you start etcd by other means, ",
+         {.command = "restore plan",
+          .arguments = {"latest", "--output", "plan.json"},
+          .needs_root = true},
+         " prints the steps"});
   }
   const MemberFacts& local = survey.members[own.front()];
   if (!options.decision_options().has_chosen())

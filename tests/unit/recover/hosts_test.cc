@@ -53,6 +53,15 @@ TEST_F(HostsTest, NoStepsArePrintedWhileTheOthersMayHaveBetterData) {
   EXPECT_FALSE(has_steps(survey));
 }
 
+TEST_F(HostsTest, WithoutAKnownServiceTheRefusalLeadsToAPlan) {
+  ClusterSurvey survey = ObserveWithoutSsh();
+  const Decision decision = Decide(survey, {.uses_ssh = false});
+  survey.members[0].host_facts.reset();
+  Proposal proposal;
+  const Status refusal = ProposeManualRestore(survey, decision, {.id = "plan"}, {}, {}, proposal);
+  EXPECT_TRUE(testing::HasParts(refusal.message(), {"restore plan latest"}));
+}
+
 TEST_F(HostsTest, ADeadHostCanBeRemovedWhileThereIsAQuorum) {
   world_.members[0].works = world_.members[1].works = true;
   world_.members[2].damage = Damage::kOffline;
