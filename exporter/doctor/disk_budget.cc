@@ -62,7 +62,8 @@ Finding CheckProjectedUse(const config::BackupConfig& config, const DiskUse& use
     check.advice = fmt::format("add {} or shorten retention; otherwise, {}", FormatBytes(bytes),
                                refuses ? "backups will stop" : "fewer backups stay on this disk");
   } else if (const std::uint64_t later = missing(*at_quota, quota); later > 0) {
-    check.advice = fmt::format("add {} before the database reaches its quota", FormatBytes(later));
+    check.advice = fmt::format("add {} of disk space before the database reaches its quota",
+                               FormatBytes(later));
   } else {
     check.severity = Severity::kOk;
   }

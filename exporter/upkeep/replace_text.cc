@@ -18,7 +18,7 @@ std::string DescribeRisk(const Replacement& replacement) {
   }
   return until +
          ". Another failure during that time blocks writes until the failed member is back. If its "
-         "data is lost, restore the snapshot from step 1.";
+         "data is lost, restore the saved snapshot.";
 }
 
 }  // namespace
