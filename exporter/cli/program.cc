@@ -335,6 +335,11 @@ Status Program::Complaint(const std::string& words) const {
   }
   // CLI11 carries only text. Its own errors have one line; FormatError adds a second for a remedy.
   if (complaint.find('\n') != std::string::npos) return {Code::kInvalidArgument, complaint};
+  // etcdctl's --prefix takes no value, and follows the key.
+  if (complaint.starts_with("--prefix: ") && complaint.ends_with(" missing")) {
+    return {Code::kInvalidArgument, "--prefix needs a value",
+            "put the prefix after the flag, as in --prefix /app/"};
+  }
   const std::string examples = ExamplesOf(*chosen);
   if (!examples.empty() && complaint.ends_with(" is required")) {
     return {Code::kInvalidArgument, complaint,

@@ -77,7 +77,8 @@ constexpr auto kOtherCommands = std::to_array<OtherCommand>({
      "`etcd-warden doctor --verbose` shows when the certificates expire"},
     {"metrics|ui|web|dashboard",
      "the daemon serves its status page and /metrics, by default at http://localhost:12379/"},
-    {"stop|restart|reload",
+    {"reload", "run `sudo systemctl reload etcd-warden`, or send SIGHUP to the daemon"},
+    {"stop|restart",
      "use systemctl for the service. To restart an etcd member without alerts, first run "
      "`etcd-warden maintenance start`"},
     {"upgrade", "see `etcd-warden help upgrading`, or `help planned-maintenance` for etcd itself"},

@@ -262,7 +262,8 @@ Status CheckNames(ChangeLog& log, kubernetes::NameCheck check) {
   WARDEN_RETURN_IF_ERROR(search(log.parts()));
   if (check.is_done()) return {};
   return {Code::kNotFound, "the history does not have " + check.Missing() + check.Suggestion(),
-          "correct the name, use --prefix for all keys below it, or set the namespace with -n"};
+          "correct the name, or put --prefix before it to select all keys below it. For a "
+          "Kubernetes object, set the namespace with -n"};
 }
 
 }  // namespace warden::history

@@ -113,7 +113,8 @@ Status CheckNames(const State& state, kubernetes::NameCheck check, const std::st
   WARDEN_RETURN_IF_ERROR(state.point.snapshot->keys().ForEach(see, stop));
   if (check.is_done()) return {};
   return {Code::kNotFound, state.Name() + " does not have " + check.Missing() + check.Suggestion(),
-          "correct the name, use --prefix for all keys below it, or set the namespace with -n"};
+          "correct the name, or put --prefix before it to select all keys below it. For a "
+          "Kubernetes object, set the namespace with -n"};
 }
 
 Status ForEachKey(const State& state, const std::function<bool(const mvcc::Record&)>& visit,

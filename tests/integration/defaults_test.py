@@ -289,6 +289,11 @@ class WithoutTls(NodeTest):
         self.assertEqual(2, done.returncode, done.stdout)
         self.assertIn("sudo", done.stderr)
 
+    def test_backup_take_without_a_configuration_suggests_a_single_snapshot(self) -> None:
+        done = self.type(self.make_node("unconfigured", {}), "backup", "take")
+        self.assertEqual(2, done.returncode, done.stderr)
+        self.assertIn("snapshot save FILE", done.stderr)
+
     def test_status_asks_the_peers_of_a_stopped_member(self) -> None:
         cluster = self.start_cluster("three", size=3)
         own = cluster.members[0]

@@ -201,9 +201,11 @@ class Screens(ArchiveTest):
         )
         self.assertTrue(self.look_at("keys show /shop/cart --before-deletion").endswith("1\n"))
 
-        self.configure(self.etcd, schedules=[{"cron": "0 0 1 8 *"}])
+        retention = {"rules": [{"keep_last": 9}]}
+        self.configure(self.etcd, schedules=[{"cron": "0 0 1 8 *"}], retention=retention)
         for line in ("backup list", "status"):
             self.assertNotIn("next backup is due", self.look_at(line), "before a reload")
+        self.assertIn("--explain", self.look_at("backup prune --dry-run", "0"))
 
         warden.stop()
         for line in ("backup list", "status"):

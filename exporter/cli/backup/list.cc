@@ -203,8 +203,10 @@ std::string DescribeNextBackup(const std::string& config_file, const config::Val
   const std::string when = DescribeDueTime(*due, MachineClock().Now());
   if (daemon.ok() && daemon->config_digest == doctor::ConfigDigest(config))
     return "The next backup is " + when + " (" + Absolute(*due) + ").";
-  if (daemon.ok())
-    return "The next backup is UNKNOWN: the daemon has not loaded this configuration.";
+  if (daemon.ok()) {
+    return "The next backup is UNKNOWN: the daemon has not loaded this configuration.\n"
+           "`doctor` says whether it needs a reload or a restart.";
+  }
   // A daemon in a container has no socket here, but it holds the lock.
   const auto is_locked =
       IfPresent(MachineFiles().IsLocked(cluster.backup->directory / backup::kLockName));

@@ -39,8 +39,11 @@ void PrintDecisions(Console& console, const BackupPruneFlags& flags,
     console.out << "Retention " << (flags.dry_run ? "would delete " : "deletes ")
                 << std::ranges::count(decisions, false, &backup::RetentionDecision::keep) << " of "
                 << Count(decisions.size(), "backup") << ".\n";
-    if (flags.explain)
+    if (flags.explain) {
       console.out << "The rules count each class on its own, such as scheduled and manual.\n";
+    } else if (rows.size() < decisions.size()) {
+      console.out << "--explain shows why each backup is kept.\n";
+    }
     if (!rows.empty()) console.out << "\n";
   }
   Print(console, flags.format.format(), {"ID", "DECISION", "REASON"}, rows, json);

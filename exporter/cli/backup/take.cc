@@ -118,6 +118,10 @@ void PrintTaken(Console& console, const BackupTarget& target, const backup::Job&
 int RunBackupTake(Console& console, const BackupTakeFlags& flags) {
   CommandEnv command(console);
   const auto target = LoadTarget(flags.target, console);
+  if (!target.ok() && flags.target.loaded_file().empty()) {
+    const Remedy save("to save a single snapshot, run ", {"snapshot save", {"FILE"}});
+    return Fail(console, kUsage, target.error().AndRemedy(save));
+  }
   if (!target.ok()) return Fail(console, kUsage, target.error());
   if (flags.dry_run.given()) {
     if (const auto request = MakeRequest(flags); !request.ok())

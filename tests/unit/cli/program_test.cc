@@ -90,6 +90,7 @@ TEST(Program, RefusesMistakesAndNamesThem) {
       {{"defragment", nowhere, "--compact-after=soon"}, "--compact-after"},
       // An empty prefix is the beginning of all keys.
       {{"keys", "restore", nowhere, "--from", "x.db", "--prefix", ""}, "--prefix"},
+      {{"keys", "restore", "/app/", "--prefix"}, "as in --prefix /app/"},
   };
   for (const auto& [words, named] : mistakes) {
     const Finished finished = RunWords(words);
@@ -143,7 +144,7 @@ TEST(Program, ExplainsTasksThatHaveNoCommand) {
       {{"backup", "logs"}, "status --verbose"}, {{"backup", "schedule"}, "backup list"},
       {{"compact"}, "--compact-after"},         {{"get", "/some/key"}, "etcdctl"},
       {{"config", "set", "x", "1"}, "reload"},  {{"alerts", "test"}, "amtool"},
-      {{"restore", "/k"}, "no subcommand /k"},
+      {{"restore", "/k"}, "no subcommand /k"},  {{"reload"}, "systemctl reload"},
   };
   for (const auto& [words, named] : guesses) {
     const Finished finished = RunWords(words);
