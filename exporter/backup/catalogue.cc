@@ -161,7 +161,15 @@ std::vector<Stranger> VisitManifests(Files& files, const Files::Path& directory,
 }
 
 Result<Listing> ListBackups(Files& files, const Files::Path& directory) {
-  WARDEN_ASSIGN_OR_RETURN(std::vector<DirectoryEntry> entries, files.ListNames(directory));
+  Result<std::vector<DirectoryEntry>> entries = files.ListNames(directory);
+  if (entries.status().code() == Code::kNotFound) {
+    // Not an empty list, because a disk that is not mounted looks the same.
+    return entries.error().WithRemedy(
+        {"if this host has no backups yet, run ",
+         {.command = "backup take", .needs_root = true},
+         "; otherwise, check that the disk with the backup directory is mounted"});
+  }
+  if (!entries.ok()) return entries.error();
   Listing listing;
   const auto take = [&](const std::string& id, const DirectoryEntry& /*manifest*/, bool /*has*/) {
     WARDEN_ASSIGN_OR_RETURN(Manifest backup, ReadBackup(files, directory, id));
@@ -169,7 +177,7 @@ Result<Listing> ListBackups(Files& files, const Files::Path& directory) {
     listing.backups.push_back(std::move(backup));
     return Status();
   };
-  listing.strangers = VisitManifests(files, directory, std::move(entries), take);
+  listing.strangers = VisitManifests(files, directory, *std::move(entries), take);
   std::ranges::sort(listing.backups, [](const Manifest& a, const Manifest& b) {
     return std::tie(a.created, a.id) > std::tie(b.created, b.id);
   });

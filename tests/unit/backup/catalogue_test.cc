@@ -230,6 +230,12 @@ TEST_F(CatalogueTest, ASnapshotWhoseManifestIsOnItsWayIsNoStranger) {
   EXPECT_TRUE(listing->strangers[0].damaged);
 }
 
+TEST_F(CatalogueTest, AMissingDirectoryIsAnErrorWithARemedy) {
+  const Status failure = ListBackups(files_, directory_ / "absent").status();
+  EXPECT_EQ(failure.code(), Code::kNotFound);
+  EXPECT_NE(failure.remedy().Format().find("backup take"), std::string::npos);
+}
+
 TEST_F(CatalogueTest, LeavesOutABackupThatIsRemovedMeanwhile) {
   for (const auto moment : {testing::FileOperation::kRead, testing::FileOperation::kStat}) {
     PutBackup(1);
