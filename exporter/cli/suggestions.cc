@@ -61,6 +61,11 @@ constexpr auto kOtherCommands = std::to_array<OtherCommand>({
     {"configure|config set|config edit|config reload|set|edit|retention set|schedule set",
      "edit the configuration file, by default /etc/etcd-warden/etcd-warden.yaml. Then run "
      "`sudo etcd-warden check-config && sudo systemctl reload etcd-warden`"},
+    {"destination add|destinations add|remote add|offsite add",
+     "`etcd-warden help destinations` has the steps"},
+    {"encrypt|encryption|backup encrypt",
+     "`etcd-warden init --encrypt` encrypts the off-site copies; for an existing destination, see "
+     "`etcd-warden help encryption`"},
     {"daemon", "`etcd-warden status` shows whether it is running, and `etcd-warden serve` runs it"},
     {"events|event|jobs|incidents|backup jobs|backup events|backup log|backup logs",
      "`etcd-warden status --verbose` lists the recent jobs and incidents"},

@@ -86,7 +86,7 @@ bool HasRecentManualBackup(const backup::Subject& catalog) {
 }
 
 Findings CheckBackupPolicy(const config::ClusterConfig& cluster, bool has_trigger) {
-  const auto note = [&](std::string found, std::string advice) {
+  const auto note = [&](std::string found, Remedy advice) {
     return Finding{.severity = Severity::kNote,
                    .subject = "backup policy",
                    .found = std::move(found),
@@ -107,8 +107,7 @@ Findings CheckBackupPolicy(const config::ClusterConfig& cluster, bool has_trigge
   }
   if (cluster.backup->destinations.empty()) {
     checks.push_back(note("backups are stored on this host only, and are lost if its disk fails",
-                          "add `destinations` to the `backup` section, or store the backup "
-                          "directory on another host"));
+                          {"add a destination; ", {"help", {"destinations"}}, " has the steps"}));
   }
   if (!cluster.backup->drill) {
     checks.push_back(note("no drill is scheduled, so restores are not tested",

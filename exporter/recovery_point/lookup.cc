@@ -177,7 +177,8 @@ Result<const config::DestinationConfig*> ChooseDestination(const config::Cluster
   if (all.empty()) {
     return Status(Code::kInvalidArgument,
                   "cluster " + cluster.name +
-                      " has no destinations in the configuration, so it has no copies");
+                      " has no destinations in the configuration, so it has no copies",
+                  {"", {"help", {"destinations"}}, " has the steps to add one"});
   }
   if (name.empty() && all.size() == 1) return &all.front();
   if (const auto* named = FindDestination(*cluster.backup, name)) return named;

@@ -94,7 +94,8 @@ Result<KeyFile> KeyFile::Read(const Files::Path& file) {
   const KeyText text = ParseKeyText(bytes);
   if (text.manifest_keys.empty()) {
     return Status(Code::kInvalidArgument, file.string() + " has only an age private key",
-                  "the signing key is in recovery.key or manifest.key");
+                  "use recovery.key, which also has the signing key, or give `doctor` a saved copy "
+                  "of manifest.key with a second --key-file");
   }
   KeyFile read{.manifest_keys = text.manifest_keys,
                .age_identity = text.age_identities.empty() ? "" : text.age_identities.front(),

@@ -145,6 +145,7 @@ TEST(Program, ExplainsTasksThatHaveNoCommand) {
       {{"compact"}, "--compact-after"},         {{"get", "/some/key"}, "etcdctl"},
       {{"config", "set", "x", "1"}, "reload"},  {{"alerts", "test"}, "amtool"},
       {{"restore", "/k"}, "no subcommand /k"},  {{"reload"}, "systemctl reload"},
+      {{"encrypt"}, "help encryption"},         {{"destination", "add"}, "help destinations"},
   };
   for (const auto& [words, named] : guesses) {
     const Finished finished = RunWords(words);
