@@ -186,6 +186,7 @@ std::string Summarize(const Plan& plan, const TextOptions& options) {
           : "\n1. Stop every client that writes to the cluster. Then stop etcd on every member.\n";
   return text + "2. Copy the plan and the snapshot to every member, and restore it there:\n" +
          "   etcd-warden restore run --plan " + file + " --member NAME --snapshot FILE\n" +
+         "   Add --data-dir DIR if no service or static pod runs etcd.\n" +
          "3. Start etcd on every member, and compare the cluster with the plan:\n" +
          "   etcd-warden restore check --plan " + file + "\n" +
          Remedy("4. Start the clients, and take a backup. Until then, ", {"restore undo"},
