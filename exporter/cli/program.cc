@@ -246,6 +246,12 @@ bool NamesOutputFile(const std::string& word) {
   return !word.starts_with('-') || word == "-o" || word.starts_with("--out") || word == "--file";
 }
 
+// In `offsite status`, the parser skips the unknown command and takes its verb for one.
+bool HasUnknownCommand(const CLI::App& root) {
+  const std::vector<std::string> skipped = root.remaining(false);
+  return !skipped.empty() && !skipped.front().starts_with('-');
+}
+
 std::string SuggestForUnknown(const CLI::App& chosen, const std::vector<std::string>& unknown) {
   for (const std::string& word : unknown) {
     const bool is_flag = word.starts_with('-');
@@ -300,9 +306,8 @@ void Program::Parse(std::vector<std::string> words) {
 
 Status Program::Complaint(const std::string& words) const {
   const std::vector<std::string> unknown = root_.remaining(true);
-  // In `offsite status`, the parser skips the unknown command and takes its verb for one.
   const std::vector<std::string> skipped = root_.remaining(false);
-  const bool is_unknown_command = !skipped.empty() && !skipped.front().starts_with('-');
+  const bool is_unknown_command = HasUnknownCommand(root_);
   const CLI::App* chosen = is_unknown_command ? &root_ : &FindChosenCommand(root_);
   const bool is_group = IsGroup(*chosen);
   if (is_group && !unknown.empty()) {
@@ -378,8 +383,8 @@ int RunProgram(Console& console, int argc, char** argv) {
     program.Parse({argv + 1, argv + argc});
   } catch (const CLI::ParseError& error) {
     ChooseLayout(console, nullptr);
-    // Help and the like are "errors" of code 0.
-    if (error.get_exit_code() == 0) {
+    // Help and the like are "errors" of code 0. An unknown command has no help.
+    if (error.get_exit_code() == 0 && !HasUnknownCommand(program.app())) {
       std::ostringstream help;
       program.app().exit(error, help, console.err);
       PrintHelp(console, help.str());

@@ -13,6 +13,7 @@ constexpr auto kSearchHints = std::to_array<SearchHint>({
     {"When is the next backup?", "backups#schedules-and-verification"},
     {"Why did my backup fail?", "EtcdBackupFailing"},
     {"How do I restore?", "restore"},
+    {"How do I get an alert?", "monitoring#set-up-prometheus"},
     {"How do I see the logs?", "runbooks#where-things-are"},
     {"How big is the database?", "defragmentation#database-size-quota-and-fragmentation"},
     {"What changed?", "key-history"},

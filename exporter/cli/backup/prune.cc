@@ -119,7 +119,8 @@ Run DeclareBackupPrune(CLI::App& app) {
   flags->format.Declare(app);
   app.footer(
       "Applies the configured retention rules. The daemon does this automatically after each\n"
-      "backup. Each destination has its own rules.");
+      "backup. To keep more or fewer backups, edit `retention.rules` in the configuration, as in\n"
+      "[{keep_last: 3, daily: 7}], and reload the daemon. Each destination has its own rules.");
   return [flags](Console& console) { return RunBackupPrune(console, *flags); };
 }
 

@@ -146,6 +146,7 @@ TEST(Program, ExplainsTasksThatHaveNoCommand) {
       {{"config", "set", "x", "1"}, "reload"},  {{"alerts", "test"}, "amtool"},
       {{"restore", "/k"}, "no subcommand /k"},  {{"reload"}, "systemctl reload"},
       {{"encrypt"}, "help encryption"},         {{"destination", "add"}, "help destinations"},
+      {{"alert", "--help"}, "Alertmanager"},
   };
   for (const auto& [words, named] : guesses) {
     const Finished finished = RunWords(words);
