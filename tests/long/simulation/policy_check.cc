@@ -41,6 +41,12 @@ bool HasNearDuplicate(const StoredBackups& backups, const Ids& among, const Stor
   });
 }
 
+bool HasRecipients(const Disk::File& record, const config::DestinationConfig& destination) {
+  return std::ranges::all_of(destination.age_recipients, [&](const std::string& recipient) {
+    return record.content.find(recipient) != std::string::npos;
+  });
+}
+
 }  // namespace
 
 PolicyCheck::PolicyCheck(const HostContext& context, const Troubles& troubles)
@@ -304,11 +310,15 @@ PolicyCheck::Options PolicyCheck::ListOptions() const {
   for (const auto& [id, stored] : backups) {
     if (exempt.contains(id) || stored.local_bytes == 0) continue;
     // A crash can leave a copy that the host does not know about yet.
-    const bool is_known = disk_.Find(config_.directory / "copies/far" / (id + ".json")) != nullptr;
-    // A copy for a lost key must be replaced first, which needs room.
-    const bool is_readable = context_.bucket.HasReadableCopy(id) ||
-                             (context_.bucket.HasIntactCopy(id) &&
-                              context_.Room() > static_cast<Bytes>(stored.manifest.size_bytes) * 2);
+    const Disk::File* record = disk_.Find(config_.directory / "copies/far" / (id + ".json"));
+    const bool is_known = record != nullptr;
+    // A copy for a lost key must be replaced first, which needs room. After a crash between the
+    // upload and its record, the host replaces it again.
+    const bool is_current = is_known && context_.bucket.HasReadableCopy(id) &&
+                            HasRecipients(*record, config_.destinations.front());
+    const bool is_readable =
+        is_current || (context_.bucket.HasIntactCopy(id) &&
+                       context_.Room() > static_cast<Bytes>(stored.manifest.size_bytes) * 2);
     if (!retained.contains(id)) {
       options.expired.insert(id);
     } else if (stored.is_quarantined()) {
