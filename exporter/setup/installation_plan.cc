@@ -63,9 +63,10 @@ Status CheckIsNew(Files& files, Installation& plan) {
   if (plan.replaces_sample) return {};
   return {Code::kAlreadyExists,
           plan.config_file.string() + " exists, and `init` overwrites nothing",
-          Remedy("remove it to start over, or write a new configuration elsewhere with "
-                 "--directory. To add a destination, follow ",
-                 {"help", {"destinations"}})};
+          Remedy("run ", {"doctor", {"--config.file", plan.config_file.string()}},
+                 " to check this file, remove it to start over, or write a new configuration "
+                 "elsewhere with --directory")
+              .Then({". To add a destination, follow ", {"help", {"destinations"}}})};
 }
 
 void CompareWithExistingFile(Files& files, NewFile& file) {

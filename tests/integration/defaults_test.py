@@ -216,7 +216,7 @@ class WithTls(NodeTest):
             ask(*command.split())
         self.assertEqual(0o600, (work / "own" / "manifest.key").stat().st_mode & 0o777)
         before = digest_of(work)
-        self.assertIn("doctor --config.file", self.type(node, *init).stderr)
+        self.assertRegex(self.type(node, *init).stderr, "doctor --config.file.*help destinations")
         self.assertEqual(before, digest_of(work))
         pending = [{"destination": "offsite", "pending": 1}]
         self.assertEqual(pending, ask("backup", "copy", "--dry-run"))
