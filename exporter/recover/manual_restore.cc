@@ -153,7 +153,7 @@ Status ProposeManualRestore(const ClusterSurvey& survey, const Decision& decisio
          {.command = "restore plan",
           .arguments = {"latest", "--output", "plan.json"},
           .needs_root = true},
-         " prints the steps"});
+         " prints the steps to restore the newest state; its --help shows how to choose another"});
   }
   const MemberFacts& local = survey.members[own.front()];
   if (!options.decision_options().has_chosen())

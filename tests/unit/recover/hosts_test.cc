@@ -59,7 +59,7 @@ TEST_F(HostsTest, WithoutAKnownServiceTheRefusalLeadsToAPlan) {
   survey.members[0].host_facts.reset();
   Proposal proposal;
   const Status refusal = ProposeManualRestore(survey, decision, {.id = "plan"}, {}, {}, proposal);
-  EXPECT_TRUE(testing::HasParts(refusal.message(), {"restore plan latest"}));
+  EXPECT_TRUE(testing::HasParts(refusal.message(), {"restore plan latest", "newest state"}));
 }
 
 TEST_F(HostsTest, ADeadHostCanBeRemovedWhileThereIsAQuorum) {
