@@ -247,8 +247,8 @@ bool NamesOutputFile(const std::string& word) {
 }
 
 // In `offsite status`, the parser skips the unknown command and takes its verb for one.
-bool HasUnknownCommand(const CLI::App& root) {
-  const std::vector<std::string> skipped = root.remaining(false);
+bool HasUnknownCommand(const CLI::App& group) {
+  const std::vector<std::string> skipped = group.remaining(false);
   return !skipped.empty() && !skipped.front().starts_with('-');
 }
 
@@ -383,15 +383,18 @@ int RunProgram(Console& console, int argc, char** argv) {
     program.Parse({argv + 1, argv + argc});
   } catch (const CLI::ParseError& error) {
     ChooseLayout(console, nullptr);
+    const CLI::App& chosen = FindChosenCommand(program.app());
+    const bool is_unknown =
+        HasUnknownCommand(program.app()) || (IsGroup(chosen) && HasUnknownCommand(chosen));
     // Help and the like are "errors" of code 0. An unknown command has no help.
-    if (error.get_exit_code() == 0 && !HasUnknownCommand(program.app())) {
+    if (error.get_exit_code() == 0 && !is_unknown) {
       std::ostringstream help;
       program.app().exit(error, help, console.err);
       PrintHelp(console, help.str());
       return kSuccess;
     }
     // This still exits as a usage error, so that a script with an empty variable fails.
-    if (IsGroup(FindChosenCommand(program.app())) && program.app().remaining(true).empty() &&
+    if (IsGroup(chosen) && program.app().remaining(true).empty() &&
         error.get_exit_code() == static_cast<int>(CLI::ExitCodes::RequiredError)) {
       console.err << program.app().help();
       return kUsage;

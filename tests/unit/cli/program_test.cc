@@ -128,6 +128,7 @@ TEST(Program, SuggestsWhatWasMeant) {
       {{"show", "config"}, "`etcd-warden check-config --print`"},
       {{"leader", "move", "etcd-1"}, "`etcd-warden move-leader MEMBER`"},
       {{"backup", "take", "--tag", "x"}, "--reason TEXT"},
+      {{"backup", "lst", "--help"}, "`etcd-warden backup list`"},
       {{"-v"}, "--version"},
       {{"recover", "--dryrun"}, "--dry-run"},
   };
