@@ -102,7 +102,7 @@ Result<bool> RecordUndo(Files& files, const Files::Path& directory, std::uint64_
   if (std::ranges::count(lineage.restores(), restored_id, &RestoredCluster::cluster_id) == 0) {
     return false;
   }
-  WARDEN_RETURN_IF_ERROR(ChangeRestores(files, directory, [&](Restores& restores) {
+  const auto expect_undo = [&](Restores& restores) {
     WARDEN_RETURN_IF_ERROR(AddLegacyProgress(files, directory, false, restores));
     for (RestoredCluster& each : restores) {
       if (each.cluster_id != restored_id) continue;
@@ -114,7 +114,8 @@ Result<bool> RecordUndo(Files& files, const Files::Path& directory, std::uint64_
       progress.expects_undo = true;
     }
     return Status();
-  }));
+  };
+  WARDEN_RETURN_IF_ERROR(ChangeRestores(files, directory, expect_undo));
   return true;
 }
 
@@ -159,11 +160,12 @@ Result<bool> NoteRunning(Files& files, const Files::Path& directory,
     record.SetBaseline(found);
     WARDEN_RETURN_IF_ERROR(SaveLossRecord(files, directory, record));
   }
-  WARDEN_RETURN_IF_ERROR(ChangeRestores(files, directory, [&](Restores& restores) {
+  const auto consume = [&](Restores& restores) {
     WARDEN_RETURN_IF_ERROR(AddLegacyProgress(files, directory, false, restores));
     ConsumeExpectations(origin, found, is_explained, restores);
     return Status();
-  }));
+  };
+  WARDEN_RETURN_IF_ERROR(ChangeRestores(files, directory, consume));
   return is_explained;
 }
 
