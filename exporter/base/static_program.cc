@@ -48,7 +48,8 @@ Status CheckKernel() {
 
 void AvoidNamePlugins() {
   if (HasLoader()) return;
-  constexpr std::array kInFiles = {"passwd", "group", "services", "protocols", "networks"};
+  constexpr std::array kInFiles = {"passwd",   "group",     "initgroups",
+                                   "services", "protocols", "networks"};
   for (const char* database : kInFiles) ::__nss_configure_lookup(database, "files");
   ::__nss_configure_lookup("hosts", "files dns");
 }
