@@ -6,7 +6,7 @@ from pathlib import Path
 from lab.machine import START_LIMIT, Machine, child_of
 from lab.process import Process
 from lab.sandbox import UNSHARE
-from lab.waiting import wait_until
+from lab.waiting import LabError, wait_until
 
 SCRIPT = """set -e
 mount --make-rprivate /
@@ -31,6 +31,11 @@ exec env --ignore-signal=CHLD sleep infinity"""
 
 def boot(name: str, address: str, files: Path, path: str) -> Machine:
     """Its network has only the loopback. Commands start in `files`/home, which is also HOME."""
+    for hidden in ("/var/lib", "/var/tmp"):
+        if files.is_relative_to(hidden):
+            raise LabError(
+                f"the test host has its own {hidden}, which hides {files}; move the clone"
+            )
     files.mkdir()
     with ExitStack() as cleanup:
         holder = Process(name, [*UNSHARE, "sh", "-c", SCRIPT, files], files / "log")
