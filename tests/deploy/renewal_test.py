@@ -36,6 +36,12 @@ CLIENT = f"{PKI}/healthcheck-client"
 ENDPOINT = "https://127.0.0.1:2379"
 THREE_POLLS = 15
 DAY = 86400
+# Without the API server's manifest, `status` does not call the control plane's files verified.
+API_SERVER = """\
+kind: Pod
+metadata: {name: kube-apiserver}
+spec: {containers: [{name: kube-apiserver, image: kube-apiserver, command: [kube-apiserver]}]}
+"""
 
 
 class Renewal(unittest.TestCase):
@@ -181,6 +187,7 @@ class Renewal(unittest.TestCase):
         machine = self.machine
         apt(machine, "install", "--no-install-recommends", "age", "rclone")
         machine.must("mkdir", "/srv/far")
+        machine.write("/etc/kubernetes/manifests/kube-apiserver.yaml", API_SERVER)
         self.init("--destination /srv/far --control-plane-files")
         self.start()
         source = "--destination /srv/far/local --key-file /etc/etcd-warden/recovery.key"
