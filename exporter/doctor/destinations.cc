@@ -140,7 +140,9 @@ Finding CheckOneDestination(const config::BackupConfig& backup,
   if (const Status signs = CheckSigningKey(backup.manifest_key_file, kit); !signs.ok())
     return {.severity = Severity::kError, .found = signs.cause(), .advice = signs.remedy()};
 
-  const Milliseconds timeout = options.kit == nullptr ? options.timeout : kFirstRoundTripTime;
+  const Milliseconds timeout = options.kit == nullptr
+                                   ? options.timeout
+                                   : std::max<Milliseconds>(options.timeout, kFirstRoundTripTime);
   const auto round_trip = offsite::TestRoundTrip(destination, kit, env.files, env.After(timeout));
   if (round_trip.ok()) return DescribeRoundTrip(*round_trip, destination, options.kit != nullptr);
   const Status& failure = round_trip.error();
@@ -186,6 +188,10 @@ Remedy AdviseOnFailedTry(const Status& tried, const config::DestinationConfig& d
     return AdviseOnRejectedCredentials(destination);
   if (tried.Is(offsite::kRemoteCredentialsMissing)) return AdviseOnMissingCredentials(destination);
   if (tried.Is(offsite::kRemoteAccessDenied)) return AdviseOnDeniedAccess(destination);
+  if (tried.code() == Code::kDeadlineExceeded) {
+    return "check that the store is reachable. If it is slow, or this host is busy, run `doctor` "
+           "with a longer --command-timeout";
+  }
   return {};
 }
 

@@ -127,7 +127,9 @@ etcd-warden drill --destination s3://bucket/cron --key-file cron/recovery.key"""
 
     def _expect_checks(self, severity: str) -> None:
         """Only the first pod receives the heartbeat."""
-        report = self.shell(f"{KUBECTL} exec {self.pods()[0]} -- etcd-warden doctor || [ $? = 3 ]")
+        # Three pods take their first backup and drill on this one host.
+        doctor = "etcd-warden doctor --command-timeout 1m"
+        report = self.shell(f"{KUBECTL} exec {self.pods()[0]} -- {doctor} || [ $? = 3 ]")
         for subject in ("scrapes", "webhook"):
             expect(re.search(rf"(?m)^  {severity} +{subject} ", report), report)
         expect(not re.search(r"\binit\b|systemctl|/usr/local/bin", report), report)

@@ -318,5 +318,11 @@ TEST(DestinationAdvice, MentionsPermissionsOnlyIfAccessWasDenied) {
   }
 }
 
+TEST(DestinationAdvice, OffersALongerTimeoutForASlowStore) {
+  const Status timeout(Code::kDeadlineExceeded, "rclone: the program did not finish in time");
+  EXPECT_TRUE(testing::HasParts(AdviseOnFailedTry(timeout, {.remote = "s3:bucket"}).Format(),
+                                {"reachable", "--command-timeout"}));
+}
+
 }  // namespace
 }  // namespace warden::doctor
