@@ -123,7 +123,7 @@ class ThreeNodes(LostCluster):
         self.await_archive(all)
         expect("deleted backups", set(), before - self.list_backups())
         source = f"--destination s3://bucket/prod --key-file '{self.key_file}'"
-        path = f"PATH='{etcd_programs('3.6')['etcd'].parent}':$PATH"
+        path = f"PATH='{etcd_programs('3.7')['etcd'].parent}':$PATH"
         drill = self.shell(
             self.worker, f"{path} etcd-warden drill {max(self.list_backups())} {source}"
         )
