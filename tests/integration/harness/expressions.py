@@ -21,10 +21,11 @@ EVERYTHING = ".+"
 MOMENTS = 400
 # The clusters of estate.py have no consistency checks, logins, expected members, maintenance, objective of drills
 # or drills without etcd, and etcd 3.4 no downgrade. tests/checks compares these names with the golden pages.
-# They do not run for long enough to have a quota forecast.
+# They do not run for long enough to have a quota forecast, and have no mass deletion or failed scrape.
 UNSEEN = re.compile(
     r"etcdwarden_(hashkv_|auth_|cluster_members_expected|drill_objective_|drill_files_only_"
-    r"|member_downgrade_|maintenance_)|\w+:\w+_maintenance:active|\w+:\w+:forecast"
+    r"|member_downgrade_|maintenance_|archive_mass_deletion_began_)"
+    r"|\w+:\w+_maintenance:active|\w+:\w+:forecast|instance:etcdwarden_up:(down|unwatched)"
 )
 # Many panels show a series only after an event. Without this condition, they must find their series.
 CONDITION = re.compile(r" (>|==) 0(?![.\d])")
