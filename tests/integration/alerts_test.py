@@ -15,6 +15,7 @@ from lab.waiting import wait_until
 from lab.web import get_json
 
 QUIET_SECONDS = 900 if THOROUGH else 60
+SUBQUERY_STEP = 15
 
 
 class Quiet(LabTest):
@@ -47,6 +48,8 @@ class Trouble(LabTest):
 
     def test_every_expression_finds_its_series(self) -> None:
         self.estate.end_incident()  # The board shows the duration of ended incidents only.
+        # A subquery has no data before its first step, which a fast host may not have reached yet.
+        time.sleep(SUBQUERY_STEP)
         faults = check_expressions(self.estate.prometheus, self.state / "rules", self.begun)
         self.assertEqual([], faults, "\n".join(faults))
 
