@@ -14,8 +14,9 @@ foreach(subject application chart compose config dependencies files install mani
 endforeach()
 set(templates ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/rule_templates_test.py --verbose)
 warden_add_test(deploy.rule_templates COMMAND ${templates} Command)
-set_tests_properties(deploy.rule_templates PROPERTIES ENVIRONMENT WARDEN_BINARY=${warden_program})
 warden_add_test(deploy.chart_rule_templates COMMAND ${templates} Chart)
+set_tests_properties(deploy.rule_templates deploy.chart_rule_templates PROPERTIES
+  ENVIRONMENT WARDEN_BINARY=${warden_program})
 warden_skips(deploy.chart_rule_templates "deploy tools are not here")
 # This test takes half a minute, so it must not start last.
 set_tests_properties(deploy.install PROPERTIES COST 50)
