@@ -36,3 +36,13 @@ def boot(files: Path, path: str) -> Machine:
     # The control groups of the containers would outlive the machine.
     machine.cleanup.callback(machine.run, "podman", "rm", "--all", "--force", "--time=0")
     return machine
+
+
+def reset_dns(machine: Machine) -> None:
+    """Call it when no container is left.
+
+    A `podman run` that is killed during network setup leaves its DNS record behind. The DNS server
+    then keeps the old gateway address, even if the network is created again with another subnet.
+    """
+    machine.kill("aardvark-dns")
+    machine.must("rm", "-rf", "/run/containers/networks/aardvark-dns")

@@ -74,6 +74,8 @@ class Containers(Place):
         for volume in self._engine("volume", "ls", "--quiet").split():
             self._engine("volume", "rm", volume)
         self._engine("network", "prune", "--force")
+        if self.operator.name == "podman":
+            podman.reset_dns(self.operator)
         shutil.rmtree(self._own, ignore_errors=True)
         self.clean_operator()
 
