@@ -23,6 +23,7 @@ from lab.waiting import LabError, wait_until
 
 CGROUPS = Path("/sys/fs/cgroup")
 NETWORK = "172.30.98"
+NODES_BYTES = 4e9  # images and data of three nodes
 ENVIRONMENT = {
     "KUBECONFIG": "/etc/kubernetes/admin.conf",
     "CONTAINER_RUNTIME_ENDPOINT": "unix:///run/containerd/containerd.sock",
@@ -175,6 +176,17 @@ def connect(machine: Machine, site: str) -> str:
     return link
 
 
+def _require_free_space(state: Path) -> None:
+    """The chart takes no backup unless 15% of the node's disk is free, and the nodes share ours."""
+    disk = shutil.disk_usage(state)
+    missing = 0.15 * disk.total + NODES_BYTES - disk.free
+    if missing > 0:
+        raise LabError(
+            f"{state} needs {NODES_BYTES / 1e9:.0f} GB, and 15% of its file system must stay free: "
+            f"free another {missing / 1e9:.1f} GB"
+        )
+
+
 def _bridge(site: str) -> str:
     return f"warden-{site}"
 
@@ -256,6 +268,7 @@ class Cluster:
     def _start(self) -> None:
         if not (CGROUPS / "cpuset").is_dir():
             raise LabError("control groups of version 1 are needed: no /sys/fs/cgroup/cpuset")
+        _require_free_space(self._state)
         bridge = _bridge(self._site)
         remove_link(bridge)
         run("ip", "link", "add", bridge, "type", "bridge")
