@@ -20,6 +20,8 @@ CRASHES = 15  # seconds in which members without data start and fail
 HEALING = 45  # more seconds, in which such a member may catch up
 # A running etcd writes these.
 ETCD_FILES = re.compile(r"member/(snap/db|wal/[^/]*\.(wal|tmp))$")
+# A crash-looping etcd writes these. It tests its directories by creating and deleting `.touch`.
+STARTUP_FILES = re.compile(r"/member(_id$|/|$)|/\.touch$")
 
 
 class Prepared(Exception):
@@ -160,8 +162,7 @@ class Trial:
             for member in self.place.members:
                 files = fingerprint(self.place.volume(member))
                 if member in lost:
-                    own = re.compile(r"/member(_id$|/|$)")
-                    files = {name: each for name, each in files.items() if not own.search(name)}
+                    files = {name: files[name] for name in files if not STARTUP_FILES.search(name)}
                 else:
                     found[f"the process of {member}"] = self.place.processes(member)
                 found |= files
