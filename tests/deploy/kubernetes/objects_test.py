@@ -105,6 +105,7 @@ class Clear(LabTest):
     def test_a_deleted_namespace_comes_back_with_every_uid_and_volume(self) -> None:
         uids, bindings = self.uids(), self.bindings()
         self.assertGreater(len(uids), 500)
+        time.sleep(3)  # or the deletion joins the incident of the previous test's cleanup
         for number in range(ROUNDS):
             self.kube.kubectl("delete", "namespace", "shop")
             time.sleep(0.5)  # the archive syncs four times a second
