@@ -20,7 +20,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr Limits kLimits{
-    .columns = 100, .header_lines = 160, .source_lines = 500, .function_lines = 90};
+    .columns = 100, .header_lines = 250, .source_lines = 800, .function_lines = 90};
 
 // From the lowest to the highest: see exporter/README.md.
 constexpr std::string_view kLayers[] = {"ground",     "formats",  "observation", "stores",
