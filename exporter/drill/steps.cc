@@ -21,7 +21,7 @@
 #include "exporter/mvcc/hashes.h"
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/store.h"
-#include "exporter/recovery_point/catalog.h"
+#include "exporter/recovery_point/backup_index.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/snapshot/stored_file.h"
 #include "exporter/snapshot/verify.h"
@@ -56,7 +56,7 @@ std::uint64_t Bounded(std::uint64_t snapshot_bytes) {
 
 // For a backup that has no local file. "latest" is the newest copy at any destination.
 Result<ChosenBackup> ChooseFromCatalog(const DrillRequest& request, const Env& env) {
-  const recovery_point::Catalog catalog(request.backup, env.files);
+  const recovery_point::BackupIndex catalog(request.backup, env.files);
   const Result<backup::Manifest> found = catalog.Find(request.backup_id, env);
   if (!found.ok()) return found.error();
   const recovery_point::Destinations destinations = catalog.DestinationsFor(found->id);

@@ -13,7 +13,7 @@
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/rebuild.h"
 #include "exporter/offsite/store.h"
-#include "exporter/recovery_point/catalog.h"
+#include "exporter/recovery_point/backup_index.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/other_clusters.h"
 #include "exporter/recovery_point/snapshot_file.h"

@@ -7,7 +7,7 @@
 #include "exporter/offsite/inspect.h"
 #include "exporter/offsite/rebuild.h"
 #include "exporter/recovery_point/archived.h"
-#include "exporter/recovery_point/catalog.h"
+#include "exporter/recovery_point/backup_index.h"
 #include "exporter/recovery_point/lookup.h"
 
 namespace warden::recovery_point {
@@ -104,7 +104,7 @@ Status VerifyAnyCopy(const config::BackupConfig& config, const backup::Manifest&
                      const Env& env) {
   Status failure;
   for (const config::DestinationConfig* each :
-       Catalog(config, env.files).DestinationsFor(backup.id)) {
+       BackupIndex(config, env.files).DestinationsFor(backup.id)) {
     Status verified = VerifyCopyAt(*each, config.directory, backup, env);
     if (verified.ok() || verified.code() == Code::kCancelled) return verified;
     if (failure.ok()) failure = verified.WithContext("destination " + each->name);

@@ -10,7 +10,7 @@
 #include "exporter/base/text.h"
 #include "exporter/offsite/rebuild.h"
 #include "exporter/recovery_point/archived.h"
-#include "exporter/recovery_point/catalog.h"
+#include "exporter/recovery_point/backup_index.h"
 #include "exporter/recovery_point/lookup.h"
 
 namespace warden::recovery_point {
@@ -169,7 +169,7 @@ class CatalogSearch {
   Request request_;
   const Locator& locate_;
   const Env& env_;
-  Catalog catalog_;
+  BackupIndex catalog_;
   Location start_;
   std::set<std::string> searched_;  // the locations whose states are in `states_`
   std::vector<archive::KnownState> states_;

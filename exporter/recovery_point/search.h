@@ -1,4 +1,4 @@
-// Searches all locations of the catalog (catalog.h) for the state that a request asks for.
+// Searches all locations of the catalog (backup_index.h) for the state that a request asks for.
 //
 // The backup directory comes first, so a state that it has never waits for a destination. The only
 // exception is "latest", if the catalog shows that a destination has something newer.

@@ -9,7 +9,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/version.h"
 #include "exporter/mvcc/hashes.h"
-#include "exporter/recovery_point/catalog.h"
+#include "exporter/recovery_point/backup_index.h"
 #include "exporter/recovery_point/copies.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/recovery_point.h"
@@ -102,7 +102,7 @@ Result<BackupVerifyReport> VerifyBackups(const config::BackupConfig& config,
     WARDEN_ASSIGN_OR_RETURN(const backup::Manifest named,
                             name == kLatest
                                 ? FindBackup(env.files, directory, name, env.clock.Now())
-                                : Catalog(config, env.files).Find(name, env));
+                                : BackupIndex(config, env.files).Find(name, env));
     chosen.push_back(named);
     if (name != kLatest) continue;
     for (const backup::Unusable& newer : listing.UnusableAfter(named)) {

@@ -21,7 +21,7 @@
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/rebuild.h"
 #include "exporter/offsite/relocate.h"
-#include "exporter/recovery_point/catalog.h"
+#include "exporter/recovery_point/backup_index.h"
 #include "exporter/recovery_point/lookup.h"
 
 namespace warden::cli {
@@ -210,7 +210,7 @@ Result<const config::DestinationConfig*> ChooseFetchSource(const BackupOffsiteFl
   if (!flags.destination.empty() || cluster.backup->destinations.size() < 2) {
     return flags.Destination(cluster);
   }
-  return recovery_point::Catalog(*cluster.backup, files).DestinationsFor(flags.id).front();
+  return recovery_point::BackupIndex(*cluster.backup, files).DestinationsFor(flags.id).front();
 }
 
 // RefreshCopies leaves the index alone during an upload, so it may still lack the copy.

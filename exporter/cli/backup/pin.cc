@@ -15,7 +15,7 @@
 #include "exporter/cli/output/backup_screen.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/offsite/copy_pins.h"
-#include "exporter/recovery_point/catalog.h"
+#include "exporter/recovery_point/backup_index.h"
 #include "exporter/recovery_point/lookup.h"
 
 namespace warden::cli {
@@ -47,7 +47,7 @@ Result<backup::Manifest> FindBackupToPin(const BackupTarget& target, const std::
   auto local = recovery_point::FindBackupAndWarn(target.backup().directory, name, command.env());
   if (local.status().code() != Code::kNotFound) return local;
   RefreshCopiesIfUnknown(*target.cluster, name, command, command.env().After(kPinCopyTime));
-  return recovery_point::Catalog(target.backup(), command.files()).Find(name, command.env());
+  return recovery_point::BackupIndex(target.backup(), command.files()).Find(name, command.env());
 }
 
 // For a backup without a local manifest. Every known copy gets the change.

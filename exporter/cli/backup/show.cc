@@ -12,7 +12,7 @@
 #include "exporter/cli/output/backup_screen.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/offsite/store.h"
-#include "exporter/recovery_point/catalog.h"
+#include "exporter/recovery_point/backup_index.h"
 #include "exporter/recovery_point/lookup.h"
 
 namespace warden::cli {
@@ -90,7 +90,7 @@ int RunBackupShow(Console& console, const BackupShowFlags& flags) {
   CommandEnv command(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
-  recovery_point::Catalog catalog(target->backup(), command.files());
+  recovery_point::BackupIndex catalog(target->backup(), command.files());
   if (flags.id == recovery_point::kLatest) catalog.AddReplicas(*target->cluster, command.env());
   const auto backup = catalog.Find(flags.id, command.env());
   if (!backup.ok()) return Fail(console, kFailed, backup.error());

@@ -2,14 +2,14 @@
 
 #include "exporter/cli/output/output.h"
 #include "exporter/recovery_point/archived.h"
-#include "exporter/recovery_point/catalog.h"
+#include "exporter/recovery_point/backup_index.h"
 
 namespace warden::cli {
 
 void RefreshCopiesIfUnknown(const config::ClusterConfig& cluster, const std::string& name,
                             CommandEnv& command, const Deadline& deadline) {
   const Env env = command.env(deadline.stop);
-  const recovery_point::Catalog catalog(*cluster.backup, env.files);
+  const recovery_point::BackupIndex catalog(*cluster.backup, env.files);
   if (catalog.Find(name, env.WithProgress(NoProgress())).status().code() != Code::kNotFound) return;
   for (const config::DestinationConfig& each : cluster.backup->destinations) {
     offsite::Destination destination(offsite::CopySourceOf(cluster), each, env.files);

@@ -1,5 +1,5 @@
 // A state is found wherever it is stored. If it is nowhere, the error names the true nearest one.
-#include "exporter/recovery_point/catalog.h"
+#include "exporter/recovery_point/backup_index.h"
 
 #include <gtest/gtest.h>
 
@@ -111,7 +111,7 @@ TEST_P(SeededCatalogTest, FindsEveryStateOrNamesTheNearest) {
   if (has_index) {
     const backup::Manifest& newest = StoredUpTo(states_.size() - 1)->backup;
     EXPECT_EQ(Content({.source = "latest"}), newest.sha256);
-    EXPECT_EQ(Catalog(*cluster_.backup, posix_).Find("latest", Recovery())->id, newest.id);
+    EXPECT_EQ(BackupIndex(*cluster_.backup, posix_).Find("latest", Recovery())->id, newest.id);
   }
   for (std::size_t i = 0; i < states_.size(); ++i) {
     const auto& [backup, place] = states_[i];

@@ -1,4 +1,4 @@
-#include "exporter/recovery_point/catalog.h"
+#include "exporter/recovery_point/backup_index.h"
 
 #include <fmt/core.h>
 
@@ -47,7 +47,7 @@ Result<offsite::Round> ReadSharedDestination(const config::ClusterConfig& cluste
 
 }  // namespace
 
-Catalog::Catalog(const config::BackupConfig& config, Files& files)
+BackupIndex::BackupIndex(const config::BackupConfig& config, Files& files)
     : config_(config),
       files_(files),
       lineage_(backup::Lineage::Load(files, config.directory)
@@ -73,7 +73,7 @@ Catalog::Catalog(const config::BackupConfig& config, Files& files)
   SortCopies();
 }
 
-void Catalog::AddCopy(backup::Manifest copy, const config::DestinationConfig& destination,
+void BackupIndex::AddCopy(backup::Manifest copy, const config::DestinationConfig& destination,
                       bool is_own) {
   const bool is_offsite_only =
       !local_ids_.contains(copy.id) && copy.verified() &&
@@ -84,12 +84,12 @@ void Catalog::AddCopy(backup::Manifest copy, const config::DestinationConfig& de
                      .is_offsite_only = is_offsite_only});
 }
 
-void Catalog::SortCopies() {
+void BackupIndex::SortCopies() {
   std::ranges::stable_sort(copies_, std::greater(),
                            [](const Copy& copy) { return copy.manifest.created; });
 }
 
-void Catalog::AddReplicas(const config::ClusterConfig& cluster, const Env& env) {
+void BackupIndex::AddReplicas(const config::ClusterConfig& cluster, const Env& env) {
   metrics::Instruments instruments;
   for (const config::DestinationConfig& destination : config_.destinations) {
     const offsite::DestinationStore store(files_, config_.directory, destination.name);
@@ -112,7 +112,7 @@ void Catalog::AddReplicas(const config::ClusterConfig& cluster, const Env& env) 
   SortCopies();
 }
 
-std::vector<backup::Manifest> Catalog::ListOffsiteOnly() const {
+std::vector<backup::Manifest> BackupIndex::ListOffsiteOnly() const {
   std::vector<backup::Manifest> backups;
   std::set<std::string> seen;
   for (const Copy& copy : copies_) {
@@ -123,7 +123,7 @@ std::vector<backup::Manifest> Catalog::ListOffsiteOnly() const {
   return backups;
 }
 
-std::vector<archive::KnownState> Catalog::ListOffsiteStates(
+std::vector<archive::KnownState> BackupIndex::ListOffsiteStates(
     const std::set<std::string>& except) const {
   std::vector<archive::KnownState> states;
   for (const Copy& copy : copies_) {
@@ -135,7 +135,7 @@ std::vector<archive::KnownState> Catalog::ListOffsiteStates(
   return states;
 }
 
-Destinations Catalog::DestinationsFor(const std::string& name) const {
+Destinations BackupIndex::DestinationsFor(const std::string& name) const {
   Destinations ordered;
   const auto add = [&](const config::DestinationConfig* destination) {
     if (std::ranges::count(ordered, destination) == 0) ordered.push_back(destination);
@@ -150,7 +150,7 @@ Destinations Catalog::DestinationsFor(const std::string& name) const {
   return ordered;
 }
 
-const backup::Manifest* Catalog::FindLatestOffsite(WallTime now) const {
+const backup::Manifest* BackupIndex::FindLatestOffsite(WallTime now) const {
   const backup::Manifest* local = backup::FindLatest(local_, now);
   for (const Copy& copy : copies_) {
     const backup::Manifest& backup = copy.manifest;
@@ -170,7 +170,7 @@ const backup::Manifest* Catalog::FindLatestOffsite(WallTime now) const {
   return nullptr;
 }
 
-const backup::Manifest* Catalog::FindNewerForeign(WallTime now) const {
+const backup::Manifest* BackupIndex::FindNewerForeign(WallTime now) const {
   const backup::Manifest* local = backup::FindLatest(local_, now);
   for (const Copy& copy : copies_) {
     const backup::Manifest& backup = copy.manifest;
@@ -182,7 +182,7 @@ const backup::Manifest* Catalog::FindNewerForeign(WallTime now) const {
   return nullptr;
 }
 
-const backup::Manifest* Catalog::FindNearestLocal(const std::string& id) const {
+const backup::Manifest* BackupIndex::FindNearestLocal(const std::string& id) const {
   const backup::Manifest* nearest = nullptr;
   for (const backup::Manifest& backup : local_) {
     if (!archive::CanBeBase(backup)) continue;
@@ -192,7 +192,7 @@ const backup::Manifest* Catalog::FindNearestLocal(const std::string& id) const {
   return nearest;
 }
 
-Result<backup::Manifest> Catalog::Find(const std::string& name, const Env& env) const {
+Result<backup::Manifest> BackupIndex::Find(const std::string& name, const Env& env) const {
   const backup::Manifest* latest = name == kLatest ? FindLatestOffsite(env.clock.Now()) : nullptr;
   const std::string wanted = latest == nullptr ? name : latest->id;
   Result<backup::Manifest> local = FindBackupAndWarn(config_.directory, wanted, env);

@@ -26,10 +26,10 @@ inline bool CountsAsLocal(const backup::Brief& backup) {
 }
 
 // Manifests are abridged, and lists start with the newest. `config` and `files` must outlive it.
-class Catalog {
+class BackupIndex {
  public:
   // An unreadable location counts as empty. Whoever opens a backup there gets the error.
-  Catalog(const config::BackupConfig& config, Files& files);
+  BackupIndex(const config::BackupConfig& config, Files& files);
 
   // Lets "latest" mean a copy from another host that is known to share this host's history. Unless
   // a daemon keeps the index current, this waits a limited time for each shared destination.
