@@ -18,6 +18,8 @@ struct OffloadCandidates {
   // The backups that a destination holds, or is due to get. They are never deleted to free space,
   // even while they cannot be offloaded yet.
   std::set<std::string> ids = {};
+  // The backups that await their upload to any destination, also to one that takes no offloads.
+  std::set<std::string> pending = {};
   // Copies have vanished or were damaged, for example by a lifecycle rule.
   bool has_lost_copies = false;
 };

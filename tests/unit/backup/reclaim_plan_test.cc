@@ -84,6 +84,12 @@ TEST_F(ReclaimPlanTest, QuarantinedSnapshotsAndNearDuplicatesGoFirst) {
   EXPECT_EQ(Plan(601), "") << "the newest quarantined snapshot is evidence";
 }
 
+TEST_F(ReclaimPlanTest, BackupsThatAwaitTheirUploadAreNotThinned) {
+  options_.offload.pending = {"a", "b", "d", "f"};
+  EXPECT_EQ(Plan(200), "delete c; delete e; ");
+  EXPECT_EQ(Plan(201), "");
+}
+
 TEST_F(ReclaimPlanTest, RequestedBackupsGoBeforeScheduledOnes) {
   Backup('e').came_over_http = true;
   EXPECT_EQ(Plan(200), "delete e; delete b; ");

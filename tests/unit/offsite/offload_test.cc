@@ -115,6 +115,17 @@ TEST_F(OffloadTest, ABackupThatAwaitsItsUploadIsNotLeftToThinning) {
   EXPECT_TRUE(IsIntact(source_, backup, posix_, Patience()));
 }
 
+TEST_F(OffloadTest, PendingUploadsAreListedAlsoForADestinationThatTakesNoOffloads) {
+  const std::set<std::string> pending = {Store(3).id};
+  destination_.put_only = true;
+  EXPECT_EQ(Offloader()->ListCandidates()->pending, pending);
+  destination_.put_only = false;
+  destination_.retention.reset();
+  EXPECT_EQ(Offloader()->ListCandidates()->pending, pending);
+  ASSERT_TRUE(Copy().ok());
+  EXPECT_TRUE(Offloader()->ListCandidates()->pending.empty());
+}
+
 TEST_F(OffloadTest, ReportsADestinationThatHasLostACopy) {
   ASSERT_TRUE(Offload().ok());
   EXPECT_FALSE(Offloader()->ListCandidates()->has_lost_copies);
