@@ -210,7 +210,7 @@ warden_module(offsite
           unpacked.cc rclone_process.cc round_trip.cc stall_guard.cc storage_variables.cc url.cc zstd.cc
           file_versions.cc files_collection.cc
           host_exchange.cc hosts.cc sharing.cc azure_variables.cc copy_deletion.cc old_history.cc copy_pins.cc
-          stranded.cc
+          stranded.cc local_remote.cc
   LIBRARIES PkgConfig::ZSTD ZLIB::ZLIB)
 
 warden_module(host_files

@@ -404,6 +404,14 @@ Result<std::vector<std::string>> Rclone::ListRemotes(const Deadline& deadline) c
   return names;
 }
 
+Result<std::string> Rclone::DumpConfig(const Deadline& deadline) const {
+  std::string text;
+  WARDEN_ASSIGN_OR_RETURN(const Ended ended, RunRclone(program_, options_, {"config", "dump"},
+                                                       Collect(text, kAnswerBytesMax), deadline));
+  WARDEN_RETURN_IF_ERROR(StatusOf(ended).WithContext("read rclone's configuration"));
+  return text;
+}
+
 Result<std::filesystem::path> Rclone::DefaultConfig(const Deadline& deadline) {
   std::string text;
   WARDEN_ASSIGN_OR_RETURN(const Ended ended, RunRclone("rclone", {}, {"config", "file"},

@@ -105,6 +105,8 @@ class Rclone {
 
   // The sections of the configuration file, without the colon that rclone appends.
   Result<std::vector<std::string>> ListRemotes(const Deadline& deadline) const;
+  // The configuration as a JSON object of sections. It contains secrets.
+  Result<std::string> DumpConfig(const Deadline& deadline) const;
   // The first line of `rclone version`.
   Result<std::string> Version(const Deadline& deadline) const;
   // Where it is if none is named.

@@ -184,7 +184,7 @@ warden_test(offsite_test
           offsite/fetch_test.cc offsite/last_good_copy_test.cc offsite/mounted_test.cc offsite/pack_test.cc
           offsite/rclone_errors_test.cc offsite/rclone_test.cc offsite/rebuild_test.cc
           offsite/rebuild_trouble_test.cc offsite/repair_test.cc offsite/render_test.cc
-          offsite/unpacked_test.cc
+          offsite/unpacked_test.cc offsite/local_remote_test.cc
   DEPENDS warden_offsite warden_test_databases)
 
 warden_test(sharing_test
