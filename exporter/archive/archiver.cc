@@ -140,9 +140,9 @@ FollowerContext Archiver::MakeFollowerContext() {
 
     // An unreadable backup directory is reported elsewhere, and does not stop the archive.
     const Files::Path directory = config_.backup->directory;
-    const auto listing = backup::ListAbridged(context_.env.files, directory);
-    const backup::Manifest* newest = listing.ok() ? listing->NewestGood() : nullptr;
-    if (newest == nullptr) return found;
+    const auto summary = backup::ReadSummary(context_.env.files, directory);
+    if (!summary.ok() || !(*summary)->newest_good) return found;
+    const std::optional<backup::Manifest>& newest = (*summary)->newest_good;
     Status allowed = backup::CheckNotAbandoned(*cluster_, found->front().status.cluster_id, *newest,
                                                directory, context_.env.WithStop(deadline.stop));
     if (allowed.code() == Code::kFailedPrecondition) return allowed;

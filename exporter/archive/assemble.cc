@@ -114,8 +114,9 @@ std::optional<backup::Manifest> FindSame(const Files::Path& catalogue,
                          each.notes == manifest.notes &&
                          each.fetched_from == manifest.fetched_from &&
                          each.keyed_digest.empty() == manifest.keyed_digest.empty();
-    if (is_same &&
-        OpenBase(context.env.files, catalogue, each, context.keys, context.env.stop).ok())
+    if (is_same && OpenBase(context.env.files, catalogue, backup::Brief::Of(each), context.keys,
+                            context.env.stop)
+                       .ok())
       return each;
   }
   return std::nullopt;

@@ -12,21 +12,21 @@
 
 namespace warden::archive {
 
-bool IsOriginalBackup(const backup::Manifest& backup) {
-  return backup.verified() && backup.revision && !backup.is_assembled();
+bool IsOriginalBackup(const backup::Brief& backup) {
+  return backup.verified() && backup.revision && !backup.is_assembled;
 }
 
-bool CanBeBase(const backup::Manifest& backup) {
+bool CanBeBase(const backup::Brief& backup) {
   return IsOriginalBackup(backup) && backup.local.form != backup::LocalForm::kOffloaded;
 }
 
-std::vector<const backup::Manifest*> BackupsOn(const Chain& chain, std::int64_t newest,
-                                               const std::vector<backup::Manifest>& backups,
-                                               const Eras& eras) {
-  std::vector<const backup::Manifest*> found;
+std::vector<const backup::Brief*> BackupsOn(const Chain& chain, std::int64_t newest,
+                                            const std::vector<backup::Brief>& backups,
+                                            const Eras& eras) {
+  std::vector<const backup::Brief*> found;
   const Era era = eras.Of(chain);
   const WallTime begun = chain.begun();
-  for (const backup::Manifest& backup : backups) {
+  for (const backup::Brief& backup : backups) {
     if (!CanBeBase(backup) || eras.At(backup.cluster_id, backup.created) != era) continue;
     const std::int64_t revision = *backup.revision;
     // An older backup with a higher revision belongs to the timeline before a restore.
@@ -34,13 +34,13 @@ std::vector<const backup::Manifest*> BackupsOn(const Chain& chain, std::int64_t 
     if (revision >= chain.lowest_base() && revision <= newest && !is_ahead)
       found.push_back(&backup);
   }
-  std::ranges::sort(found, {}, [](const backup::Manifest* backup) {
+  std::ranges::sort(found, {}, [](const backup::Brief* backup) {
     return std::pair(*backup->revision, backup->created);
   });
   return found;
 }
 
-std::optional<WallTime> FirstTimeAfter(const backup::Manifest& backup, const Period& period) {
+std::optional<WallTime> FirstTimeAfter(const backup::Brief& backup, const Period& period) {
   if (*backup.revision <= period.first_revision) return period.from;
   // If the backup's date lies outside the period, it came from a different clock.
   const bool is_within = *backup.revision <= period.last_revision &&
@@ -72,7 +72,7 @@ Status AddToDigest(const ReadableFile& file, const std::stop_token& stop, Sha256
   return {Code::kCancelled, "cancelled"};
 }
 
-Result<Base> OpenBase(Files& files, const Files::Path& backup_dir, const backup::Manifest& listed,
+Result<Base> OpenBase(Files& files, const Files::Path& backup_dir, const backup::Brief& listed,
                       const DigestKeys& keys, const std::stop_token& stop,
                       const snapshot::Verification* known) {
   const auto damaged = [&](const Status& error) {
@@ -80,7 +80,7 @@ Result<Base> OpenBase(Files& files, const Files::Path& backup_dir, const backup:
     if (error.code() != Code::kNotFound && error.code() != Code::kDataLoss) return error;
     return error.WithCode(Code::kDataLoss).WithContext("backup " + listed.id + " is damaged");
   };
-  const Result<backup::Manifest> complete = backup::Complete(files, backup_dir, listed);
+  const Result<backup::Manifest> complete = backup::LoadManifest(files, backup_dir, listed);
   if (!complete.ok()) return damaged(complete.error().WithCode(Code::kDataLoss));
   const backup::Manifest& backup = *complete;
   const auto signature = backup::ProveStored(files, backup_dir, backup.id, keys);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "exporter/archive/eras.h"
+#include "exporter/backup/brief.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/base/sha256.h"
 #include "exporter/mvcc/key_space.h"
@@ -18,16 +19,16 @@ namespace warden::archive {
 
 // Whether the backup is verified and came from etcd. A backup that was assembled from the archive
 // would repeat the archive's errors, so it can neither verify nor replace it.
-bool IsOriginalBackup(const backup::Manifest& backup);
+bool IsOriginalBackup(const backup::Brief& backup);
 // Like IsOriginalBackup(), but excludes offloaded backups, which only CLI commands may download.
-bool CanBeBase(const backup::Manifest& backup);
+bool CanBeBase(const backup::Brief& backup);
 // Returns the chain's bases up to revision `newest`, by ascending revision. The result points into
 // `backups`.
-std::vector<const backup::Manifest*> BackupsOn(const Chain& chain, std::int64_t newest,
-                                               const std::vector<backup::Manifest>& backups,
-                                               const Eras& eras);
+std::vector<const backup::Brief*> BackupsOn(const Chain& chain, std::int64_t newest,
+                                            const std::vector<backup::Brief>& backups,
+                                            const Eras& eras);
 // Returns the earliest time in the period that can be restored from this backup, if there is one.
-std::optional<WallTime> FirstTimeAfter(const backup::Manifest& backup, const Period& period);
+std::optional<WallTime> FirstTimeAfter(const backup::Brief& backup, const Period& period);
 
 // A snapshot file that is open for reading.
 struct OpenSnapshot {
@@ -46,7 +47,7 @@ struct Base {
 // Verifies the manifest's signature and the file's SHA-256. Returns kDataLoss if the file is
 // damaged or missing, and kUnauthenticated if the signature is wrong. Hashing is skipped if `known`
 // shows that the same file has already been verified.
-Result<Base> OpenBase(Files& files, const Files::Path& backup_dir, const backup::Manifest& backup,
+Result<Base> OpenBase(Files& files, const Files::Path& backup_dir, const backup::Brief& backup,
                       const DigestKeys& keys, const std::stop_token& stop,
                       const snapshot::Verification* known = nullptr);
 

@@ -35,7 +35,7 @@ ChainLine FollowLine(const ArchiveListing& listing, const Chain& first,
 
 }  // namespace
 
-bool CloneBranch::MayHave(const backup::Manifest& backup) const {
+bool CloneBranch::MayHave(const backup::Brief& backup) const {
   return backup.cluster_id == cluster_id && backup.revision > shared_revision &&
          backup.created > from - kFirstBackupLead && backup.created < to + kRecordDelay;
 }

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "exporter/archive/eras.h"
-#include "exporter/backup/manifest.h"
+#include "exporter/backup/brief.h"
 
 namespace warden::archive {
 
@@ -25,7 +25,7 @@ struct CloneBranch {
 
   // Whether the backup may come from the clone. Manifests do not identify their timeline, so this
   // also matches the original's backups from the same time.
-  bool MayHave(const backup::Manifest& backup) const;
+  bool MayHave(const backup::Brief& backup) const;
 };
 
 // `own` holds the IDs of this host's chains, which are never treated as a branch.

@@ -411,7 +411,7 @@ bool SegmentCopier::HasBase(const Chain& chain, const CopiedArchive& state) {
     if (ledger.lost.contains(copy.id) || !ledger.WithMarks(copy).verified()) return false;
     if (copy.revision < std::max(lowest, chain.lowest_base()) || copy.revision > newest)
       return false;
-    const std::vector<backup::Manifest> one = {copy.Expand()};
+    const std::vector<backup::Brief> one = {copy};
     return !BackupsOn(chain, newest, one, {}).empty() &&
            FirstTimeAfter(one.front(), chain.periods.back());
   };

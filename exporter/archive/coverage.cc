@@ -12,7 +12,7 @@ namespace {
 
 // A gapless sequence of revisions that starts at a base, with all the bases that it contains.
 struct Run {
-  std::vector<const backup::Manifest*> bases;
+  std::vector<const backup::Brief*> bases;
   std::int64_t last = 0;
   const SegmentFile* last_file = nullptr;
 };
@@ -22,8 +22,8 @@ SegmentCondition ConditionOf(const SegmentFile& file, const ConditionLookup& con
 }
 
 // Returns a base of the preceding chain from which this chain's link can be reached, or nullptr.
-const backup::Manifest* FindInheritedBase(const ArchiveReader& archive, const Chain& chain,
-                                          const std::map<std::string, Run>& last_runs) {
+const backup::Brief* FindInheritedBase(const ArchiveReader& archive, const Chain& chain,
+                                       const std::map<std::string, Run>& last_runs) {
   const auto run = last_runs.find(chain.follows);
   const std::int64_t link = chain.lowest_base();
   if (run == last_runs.end() || run->second.last < link || archive.DeletedUntil(chain) > link ||
@@ -32,23 +32,23 @@ const backup::Manifest* FindInheritedBase(const ArchiveReader& archive, const Ch
   const Chain& earlier = *archive.listing().Find(chain.follows);
   if (archive.eras().Of(earlier) != archive.eras().Of(chain) || !archive.IsAdmitted(earlier))
     return nullptr;
-  const backup::Manifest* found = nullptr;
-  for (const backup::Manifest* base : run->second.bases) {
+  const backup::Brief* found = nullptr;
+  for (const backup::Brief* base : run->second.bases) {
     if (*base->revision <= link) found = base;
   }
   return found;
 }
 
 std::vector<Run> FindRuns(const ArchiveReader& archive, const Chain& chain,
-                          const std::vector<backup::Manifest>& backups,
-                          const backup::Manifest* inherited, const ConditionLookup& conditions) {
+                          const std::vector<backup::Brief>& backups, const backup::Brief* inherited,
+                          const ConditionLookup& conditions) {
   std::vector<Run> runs;
   const std::span<const SegmentFile> files = archive.listing().SegmentsOf(chain);
   const std::int64_t newest = std::min(archive.listing().NewestOf(chain), chain.usable_until());
   auto file = files.begin();
-  std::vector<const backup::Manifest*> bases = BackupsOn(chain, newest, backups, archive.eras());
+  std::vector<const backup::Brief*> bases = BackupsOn(chain, newest, backups, archive.eras());
   if (inherited != nullptr) bases.insert(bases.begin(), inherited);
-  for (const backup::Manifest* base : bases) {
+  for (const backup::Brief* base : bases) {
     const std::int64_t begin = std::max(*base->revision, chain.lowest_base());
     if (begin < archive.DeletedUntil(chain)) continue;
     if (runs.empty() || runs.back().last < begin) runs.push_back({.bases = {}, .last = begin});
@@ -120,7 +120,7 @@ std::string DescribeBreak(const Period& period) {
 }
 
 std::vector<Range> RangesOf(const ArchiveReader& archive, const Chain& chain, const Run& run) {
-  const backup::Manifest& base = *run.bases.front();
+  const backup::Brief& base = *run.bases.front();
   const Range whole{.chain = chain.id,
                     .era = archive.eras().Of(chain),
                     .base = base.id,
@@ -222,8 +222,8 @@ std::optional<Hole> FindHoleAfter(const ArchiveReader& archive, const Era& era,
   return last;
 }
 
-std::vector<backup::Manifest> SelectRelevant(const ArchiveReader& archive,
-                                             const backup::Summary& summary) {
+std::vector<backup::Brief> SelectRelevant(const ArchiveReader& archive,
+                                          const backup::Summary& summary) {
   struct Span {
     const Chain* chain = nullptr;
     std::int64_t first = 0;
@@ -235,7 +235,7 @@ std::vector<backup::Manifest> SelectRelevant(const ArchiveReader& archive,
                      .first = std::max(chain.lowest_base(), archive.DeletedUntil(chain)),
                      .last = std::max(archive.listing().NewestOf(chain), chain.covered_revision)});
   }
-  return summary.Expand([&](const backup::Brief& backup) {
+  return summary.Select([&](const backup::Brief& backup) {
     // After a restore, all older backups have higher revisions than the new chain.
     const auto matters = [&backup](const Span& span) {
       return backup.cluster_id == span.chain->cluster_id && backup.revision >= span.first &&
@@ -246,7 +246,7 @@ std::vector<backup::Manifest> SelectRelevant(const ArchiveReader& archive,
   });
 }
 
-Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
+Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Brief>& backups,
                       const ConditionLookup& conditions) {
   Coverage coverage;
   const ArchiveListing& listing = archive.listing();
@@ -259,7 +259,7 @@ Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Ma
     const std::int64_t last = std::min(listing.NewestOf(chain), chain.usable_until());
     std::ranges::move(FindHoles(chain.id, listing.SegmentsOf(chain), after, last, conditions),
                       std::back_inserter(coverage.holes));
-    const backup::Manifest* inherited = FindInheritedBase(archive, chain, last_runs);
+    const backup::Brief* inherited = FindInheritedBase(archive, chain, last_runs);
     const std::vector<Run> runs = FindRuns(archive, chain, backups, inherited, conditions);
     for (const Run& run : runs) {
       std::vector<Range> ranges = RangesOf(archive, chain, run);

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "exporter/archive/reader.h"
-#include "exporter/backup/manifest.h"
+#include "exporter/backup/brief.h"
 #include "exporter/backup/summary.h"
 
 namespace warden::archive {
@@ -46,7 +46,7 @@ using ConditionLookup = std::function<SegmentCondition(const SegmentFile&)>;
 
 // An unchecked segment neither extends a window nor counts as a hole. Without `conditions`, every
 // listed segment is assumed to be good.
-Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
+Coverage FindCoverage(const ArchiveReader& archive, const std::vector<backup::Brief>& backups,
                       const ConditionLookup& conditions = nullptr);
 
 // Returns the holes in the revisions (after, last]. `files` are the chain's segments, in order.
@@ -63,8 +63,8 @@ bool HaveAmbiguousTimes(const Chain& chain, const Period& period, const Chain& o
                         const Period& other);
 
 // Returns the backups that matter to the archive: those within its revisions, pinned ones, and the
-// newest. Expanding a whole year of manifests would use too much memory.
-std::vector<backup::Manifest> SelectRelevant(const ArchiveReader& archive,
-                                             const backup::Summary& summary);
+// newest. Copying those of a whole year would use too much memory.
+std::vector<backup::Brief> SelectRelevant(const ArchiveReader& archive,
+                                          const backup::Summary& summary);
 
 }  // namespace warden::archive

@@ -41,11 +41,11 @@ Status CheckCopyOfBase(const backup::Manifest& copy, const config::DestinationCo
   return offsite::CheckCopy(copy, destination, reads, deadline);
 }
 
-std::vector<backup::Manifest> WithoutUnusableCopies(std::vector<backup::Manifest> copies,
-                                                    const offsite::Ledger& ledger) {
-  std::erase_if(copies, [&](const backup::Manifest& copy) {
+std::vector<backup::Brief> WithoutUnusableCopies(std::vector<backup::Brief> copies,
+                                                 const offsite::Ledger& ledger) {
+  std::erase_if(copies, [&](const backup::Brief& copy) {
     return ledger.lost.contains(copy.id) || ledger.lost_by_others.contains(copy.id) ||
-           !ledger.WithMarks(backup::Brief::Of(copy)).verified();
+           !ledger.WithMarks(copy).verified();
   });
   return copies;
 }
@@ -86,12 +86,12 @@ Status ArchiveDestination::CheckBases(const ArchiveReader& archive, const CheckO
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr summary,
                           store.summary().Read(backup::Freshness::kNames));
   WARDEN_ASSIGN_OR_RETURN(const offsite::Claims claims, store.ReadClaims());
-  std::vector<backup::Manifest> copies = SelectRelevant(archive, *summary);
+  std::vector<backup::Brief> copies = SelectRelevant(archive, *summary);
   report.shared = FindSharedWindows(archive, WithoutUnusableCopies(copies, store.ReadLedger()));
   // An earlier host's archive may never be pruned, so its bases must not be downloaded forever.
   std::erase_if(copies, [&](const auto& copy) { return !claims.uploaded.contains(copy.id); });
   const std::vector<Range> ranges = FindCoverage(archive, copies).ranges;
-  for (const backup::Manifest& listed : copies) {
+  for (const backup::Brief& listed : copies) {
     if (std::ranges::count(ranges, listed.id, &Range::base) == 0) continue;
     WARDEN_ASSIGN_OR_RETURN(const auto record, IfPresent(store.Find(listed.id)));
     if (!record) continue;  // retention has just deleted the copy

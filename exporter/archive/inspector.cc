@@ -87,7 +87,7 @@ SegmentCondition Inspector::ConditionOf(const SegmentFile& file) const {
   return damaged_.contains(file.name) ? SegmentCondition::kDamaged : SegmentCondition::kUnchecked;
 }
 
-bool Inspector::CheckBackup(const backup::Manifest& backup, const DigestKeys& keys,
+bool Inspector::CheckBackup(const backup::Brief& backup, const DigestKeys& keys,
                             const std::stop_token& stop) {
   const Status opened = OpenBase(files_, backup_dir_, backup, keys, stop).status();
   Remember(backup.id, opened);
@@ -101,7 +101,7 @@ void Inspector::Distrust(const ArchiveListing& listing, std::int64_t after, std:
 }
 
 Inspection Inspector::Inspect(const ArchiveReader& archive,
-                              const std::vector<backup::Manifest>& backups, const DigestKeys& keys,
+                              const std::vector<backup::Brief>& backups, const DigestKeys& keys,
                               const Deadline& deadline) {
   const std::string keys_id = keys.empty() ? "none" : keys.Make(Join(keys.keys(), "\n"));
   if (keys_id != scrub_.keys) Restart(keys_id);
@@ -125,7 +125,7 @@ Inspection Inspector::Inspect(const ArchiveReader& archive,
     ++(ConditionOf(*file) == SegmentCondition::kUnchecked ? inspection.unchecked
                                                           : inspection.checked);
   }
-  for (const backup::Manifest& backup : backups) {
+  for (const backup::Brief& backup : backups) {
     if (backup.local.form == backup::LocalForm::kOffloaded) continue;
     existing.insert(backup.id);
     const bool was_damaged = damaged_.contains(backup.id);
@@ -139,7 +139,7 @@ Inspection Inspector::Inspect(const ArchiveReader& archive,
   for (std::size_t damaged = 1; damaged > 0;) {
     inspection.coverage = FindCoverage(archive, inspection.intact_backups,
                                        [this](const SegmentFile& f) { return ConditionOf(f); });
-    damaged = std::erase_if(inspection.intact_backups, [&](const backup::Manifest& backup) {
+    damaged = std::erase_if(inspection.intact_backups, [&](const backup::Brief& backup) {
       return std::ranges::count(inspection.coverage.ranges, backup.id, &Range::base) > 0 &&
              IsDue(backup.id) && !CheckBackup(backup, keys, deadline.stop);
     });
@@ -156,7 +156,7 @@ Kept Summarize(const ArchiveListing& listing, const Inspection& inspection) {
             .holes = inspection.damaged_backups,
             .lost = inspection.coverage.holes,
             .unchecked = inspection.unchecked};
-  const std::vector<backup::Manifest>& backups = inspection.intact_backups;
+  const std::vector<backup::Brief>& backups = inspection.intact_backups;
   if (!backups.empty()) kept.backup_bytes = backups.front().size_bytes;
   std::size_t own = 0;
   for (const Chain& chain : listing.chains) {

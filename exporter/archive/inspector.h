@@ -12,12 +12,13 @@
 #include "exporter/archive/merge.h"
 #include "exporter/archive/scrub.h"
 #include "exporter/archive/standing.h"
+#include "exporter/backup/brief.h"
 
 namespace warden::archive {
 
 struct Inspection {
   Coverage coverage;
-  std::vector<backup::Manifest> intact_backups;  // all except those that were found damaged
+  std::vector<backup::Brief> intact_backups;     // all except those that were found damaged
   std::vector<std::string> damaged_backups;      // one line each
   std::size_t checked = 0;                       // segments
   std::size_t unchecked = 0;
@@ -34,10 +35,10 @@ class Inspector {
 
   // Reads the segments that are due, newest first, until the deadline. Those that have never been
   // read by then are counted as unchecked.
-  Inspection Inspect(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
+  Inspection Inspect(const ArchiveReader& archive, const std::vector<backup::Brief>& backups,
                      const DigestKeys& keys, const Deadline& deadline);
   // Checks the backup now, and returns whether it is intact.
-  bool CheckBackup(const backup::Manifest& backup, const DigestKeys& keys,
+  bool CheckBackup(const backup::Brief& backup, const DigestKeys& keys,
                    const std::stop_token& stop);
   // Counts the segment as good, because the caller has just read it.
   void NoteGood(const SegmentFile& file, const SegmentFacts& facts);

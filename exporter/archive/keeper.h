@@ -17,6 +17,7 @@
 #include "exporter/archive/settings.h"
 #include "exporter/archive/standing.h"
 #include "exporter/archive/window.h"
+#include "exporter/backup/brief.h"
 #include "exporter/base/env.h"
 #include "exporter/base/mutex.h"
 #include "exporter/base/result.h"
@@ -74,23 +75,24 @@ class Keeper final : public backup::ArchiveWindow {
   Status CutBefore(const std::string& base) override;
 
  private:
-  using Bases = std::vector<const backup::Manifest*>;
+  using Bases = std::vector<const backup::Brief*>;
 
   // Why the chain needs a backup; empty: it needs none.
-  std::string FindNeed(const ArchiveReader& archive, const Chain& chain, const Bases& bases,
+  std::string FindNeed(const ArchiveReader& archive, const Chain& chain,
+                       const std::optional<backup::Manifest>& newest_base,
                        const Inspection& inspection);
   Status AskForBackup(const std::string& need);
   void WatchSettings(const std::stop_token& stop);
   // Compares the chain with the next backup that was not compared yet.
   Status Prove(const ArchiveReader& archive, const Chain& chain, const Bases& bases,
                const std::stop_token& stop);
-  Status Compare(const ArchiveReader& archive, const Chain& chain, const backup::Manifest& before,
-                 const backup::Manifest& after, const std::stop_token& stop);
+  Status Compare(const ArchiveReader& archive, const Chain& chain, const backup::Brief& before,
+                 const backup::Brief& after, const std::stop_token& stop);
   void TakeInventory(const ArchiveReader& archive, const Chain& chain,
-                     const std::vector<backup::Manifest>& backups, const DigestKeys& keys,
+                     const std::vector<backup::Brief>& backups, const DigestKeys& keys,
                      const std::stop_token& stop);
   void NoticeMassDeletions();
-  void KeepStates(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
+  void KeepStates(const ArchiveReader& archive, const std::vector<backup::Brief>& backups,
                   const DigestKeys& keys, const std::stop_token& stop);
   Result<std::vector<WindowCut>> FindCuts();
   // A cut sets `keep_offsite_until`.

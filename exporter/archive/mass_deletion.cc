@@ -137,9 +137,9 @@ std::string DescribeForMetrics(const deletions::DeletionIncident& incident,
 
 Result<std::string> KeepStateBefore(const deletions::DeletionIncident& incident,
                                     const Files::Path& backup_dir, const ArchiveReader& archive,
-                                    const std::vector<backup::Manifest>& backups,
+                                    const std::vector<backup::Brief>& backups,
                                     const AssembleContext& context) {
-  const auto open = [&](const backup::Manifest& backup) {
+  const auto open = [&](const backup::Brief& backup) {
     return OpenBase(context.env.files, backup_dir, backup, context.keys, context.env.stop);
   };
   const WallTime now = context.env.clock.Now();

@@ -9,6 +9,7 @@
 
 #include "exporter/archive/assemble.h"
 #include "exporter/archive/standing.h"
+#include "exporter/backup/brief.h"
 #include "exporter/backup/summary.h"
 #include "exporter/deletions/incidents.h"
 
@@ -31,7 +32,7 @@ std::string DescribeForMetrics(const deletions::DeletionIncident& incident,
 // it first pins the closest earlier backup.
 Result<std::string> KeepStateBefore(const deletions::DeletionIncident& incident,
                                     const Files::Path& backup_dir, const ArchiveReader& archive,
-                                    const std::vector<backup::Manifest>& backups,
+                                    const std::vector<backup::Brief>& backups,
                                     const AssembleContext& context);
 
 // Which of the cluster's changes this process has seen.

@@ -25,16 +25,16 @@ void FindLaterLives(const History& history, const FoundMoment& found, LeaseTrack
 
 // The bases of the era with this revision or an earlier one, the highest revision first. Offloaded
 // backups come last, because they need a download and perhaps a key.
-std::vector<const backup::Manifest*> BasesBefore(const MomentSources& sources, const Era& era,
-                                                 std::int64_t revision) {
-  std::vector<const backup::Manifest*> bases;
-  for (const backup::Manifest& backup : sources.backups) {
+std::vector<const backup::Brief*> BasesBefore(const MomentSources& sources, const Era& era,
+                                              std::int64_t revision) {
+  std::vector<const backup::Brief*> bases;
+  for (const backup::Brief& backup : sources.backups) {
     if (IsOriginalBackup(backup) && *backup.revision <= revision &&
         sources.archive.EraOf(backup) == era) {
       bases.push_back(&backup);
     }
   }
-  std::ranges::stable_sort(bases, std::greater(), [](const backup::Manifest* backup) {
+  std::ranges::stable_sort(bases, std::greater(), [](const backup::Brief* backup) {
     return std::pair(CanBeBase(*backup), *backup->revision);
   });
   return bases;
@@ -46,8 +46,8 @@ Result<FoundMoment> ReplayFromAny(const MomentSources& sources, const Era& era, 
   const History history(sources.archive, era);
   Findings passed;
   Status failure(Code::kNotFound, "no backup or archive covers this recovery point");
-  const std::vector<const backup::Manifest*> bases = BasesBefore(sources, era, least);
-  for (const backup::Manifest* backup : bases) {
+  const std::vector<const backup::Brief*> bases = BasesBefore(sources, era, least);
+  for (const backup::Brief* backup : bases) {
     if (history.Reach(*backup->revision) < least) continue;
     Result<Base> base = sources.open(*backup);
     if (base.status().code() == Code::kDataLoss) {
@@ -61,7 +61,7 @@ Result<FoundMoment> ReplayFromAny(const MomentSources& sources, const Era& era, 
     Result<FoundMoment> found = Replay(sources.archive, *std::move(base), last, sources.stop);
     // Once the chains from before a wipe have expired, its backups seem to belong to this era. The
     // segments do not continue them, but may continue a later backup with a lower revision.
-    const auto supersedes = [&](const backup::Manifest* other) {
+    const auto supersedes = [&](const backup::Brief* other) {
       return other->created > backup->created && other->revision < backup->revision;
     };
     if (!found.ok() && IsFaultOfFile(found.error()) && std::ranges::any_of(bases, supersedes)) {
@@ -79,15 +79,15 @@ Result<FoundMoment> ReplayFromAny(const MomentSources& sources, const Era& era, 
 // A later backup can have the revision in the history of its keys.
 Result<FoundMoment> FindWithinBackup(const MomentSources& sources, const Era& era,
                                      std::int64_t revision) {
-  std::vector<const backup::Manifest*> backups;
+  std::vector<const backup::Brief*> backups;
   backups.reserve(sources.backups.size());
-  for (const backup::Manifest& each : sources.backups) backups.push_back(&each);
+  for (const backup::Brief& each : sources.backups) backups.push_back(&each);
   std::ranges::reverse(backups);
   std::ranges::stable_sort(backups, std::greater(),
                            [](const auto* each) { return CanBeBase(*each); });
-  for (const backup::Manifest* backup : backups) {
+  for (const backup::Brief* backup : backups) {
     if (!IsOriginalBackup(*backup) || *backup->revision <= revision) continue;
-    const auto compacted = backup->CompactRevision();
+    const auto compacted = backup->compact_revision;
     if (!compacted || *compacted > revision || sources.archive.EraOf(*backup) != era) continue;
     Result<Base> base = sources.open(*backup);
     if (base.status().code() == Code::kDataLoss) continue;
@@ -119,10 +119,10 @@ Result<FoundMoment> FindByTime(const MomentSources& sources, WallTime time) {
 Result<FoundMoment> FindByRevision(const MomentSources& sources, std::int64_t revision) {
   std::vector<Era> eras;
   // A backup that is dated in the future must not put an earlier history first.
-  if (const backup::Manifest* latest = FindLatestBase(sources.backups, sources.now)) {
+  if (const backup::Brief* latest = FindLatestBase(sources.backups, sources.now)) {
     eras.push_back(sources.archive.EraOf(*latest));
   }
-  for (const backup::Manifest& backup : sources.backups) {
+  for (const backup::Brief& backup : sources.backups) {
     const Era era = sources.archive.EraOf(backup);
     if (IsOriginalBackup(backup) && std::ranges::count(eras, era) == 0) eras.push_back(era);
   }
@@ -154,11 +154,12 @@ bool ArrivedBefore(const ArchiveReader& archive, std::int64_t revision, WallTime
 }
 
 Result<FoundMoment> FindNewest(const MomentSources& sources) {
-  const backup::Manifest* latest = FindLatestBase(sources.backups, sources.now);
+  const backup::Brief* latest = FindLatestBase(sources.backups, sources.now);
   if (latest == nullptr) return Status(Code::kNotFound, "there is no verified backup");
   const Era era = sources.archive.EraOf(*latest);
+  const std::size_t members = sources.load(*latest).value_or(backup::Manifest()).members.size();
   const bool is_abandoned =
-      AreLaterChangesAbandoned(sources.archive, sources.complete(*latest), sources.now);
+      AreLaterChangesAbandoned(sources.archive, *latest, members, sources.now);
   WARDEN_ASSIGN_OR_RETURN(FoundMoment found,
                           ReplayFromAny(sources, era, *latest->revision,
                                         is_abandoned ? *latest->revision : kEndOfArchive));
@@ -206,15 +207,14 @@ Result<FoundMoment> Replay(const ArchiveReader& archive, Base base, std::int64_t
   return found;
 }
 
-bool AreLaterChangesAbandoned(const ArchiveReader& archive, const backup::Manifest& backup,
-                              WallTime now) {
+bool AreLaterChangesAbandoned(const ArchiveReader& archive, const backup::Brief& backup,
+                              std::size_t members, WallTime now) {
   const Era era = archive.EraOf(backup);
   if (archive.eras().IsAbandoned(era)) return true;
   // The cluster was restored while the archive did not follow it if a later backup has an earlier
   // revision. But a member that is behind, or a clock that was set back, would look the same.
   constexpr int kConfirmedByQuorum = 3;
-  const bool is_current =
-      backup.verification_level >= kConfirmedByQuorum || backup.members.size() == 1;
+  const bool is_current = backup.verification_level >= kConfirmedByQuorum || members == 1;
   const bool is_clock_steady = std::ranges::none_of(archive.listing().chains, [](const Chain& c) {
     return std::ranges::any_of(c.periods, [](const Period& each) { return each.clock_step < 0; });
   });
@@ -224,9 +224,9 @@ bool AreLaterChangesAbandoned(const ArchiveReader& archive, const backup::Manife
          ArrivedBefore(archive, end.revision, backup.started);
 }
 
-const backup::Manifest* FindLatestBase(const std::vector<backup::Manifest>& backups, WallTime now) {
-  const backup::Manifest* from_future = nullptr;
-  for (const backup::Manifest& backup : backups) {
+const backup::Brief* FindLatestBase(const std::vector<backup::Brief>& backups, WallTime now) {
+  const backup::Brief* from_future = nullptr;
+  for (const backup::Brief& backup : backups) {
     if (!IsOriginalBackup(backup)) continue;
     if (!backup.IsFromFuture(now)) return &backup;
     if (from_future == nullptr) from_future = &backup;

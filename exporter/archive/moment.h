@@ -13,6 +13,7 @@
 #include "exporter/archive/history.h"
 #include "exporter/archive/leases.h"
 #include "exporter/archive/reader.h"
+#include "exporter/backup/brief.h"
 #include "exporter/base/finding.h"
 
 namespace warden::archive {
@@ -58,22 +59,28 @@ struct KnownState {
 // Where states are looked for. All outlive the call.
 struct MomentSources {
   const ArchiveReader& archive;
-  const std::vector<backup::Manifest>& backups;  // the newest first
+  const std::vector<backup::Brief>& backups;  // the newest first
   // As OpenBase. After kDataLoss, an earlier backup is tried.
-  std::function<Result<Base>(const backup::Manifest&)> open;
+  std::function<Result<Base>(const backup::Brief&)> open;
   WallTime now;
   std::stop_token stop = {};
-  // Returns the complete manifest of an abridged backup, if it can be read.
-  std::function<backup::Manifest(const backup::Manifest&)> complete = std::identity();
+  // Returns the manifest of a listed backup, if it can be read.
+  std::function<std::optional<backup::Manifest>(const backup::Brief&)> load =
+      [](const backup::Brief&) { return std::nullopt; };
   std::vector<KnownState> elsewhere = {};  // at other locations; only for the error message
 };
 
-// Whether a restore has abandoned the changes that the archive has after the backup.
-bool AreLaterChangesAbandoned(const ArchiveReader& archive, const backup::Manifest& backup,
-                              WallTime now);
+// Whether a restore has abandoned the changes that the archive has after the backup. `members`
+// is the size of its cluster, or 0 if unknown.
+bool AreLaterChangesAbandoned(const ArchiveReader& archive, const backup::Brief& backup,
+                              std::size_t members, WallTime now);
+inline bool AreLaterChangesAbandoned(const ArchiveReader& archive, const backup::Manifest& backup,
+                                     WallTime now) {
+  return AreLaterChangesAbandoned(archive, backup::Brief::Of(backup), backup.members.size(), now);
+}
 
 // The base that "latest" begins with; nullptr: there is none.
-const backup::Manifest* FindLatestBase(const std::vector<backup::Manifest>& backups, WallTime now);
+const backup::Brief* FindLatestBase(const std::vector<backup::Brief>& backups, WallTime now);
 
 // Finds exactly the wanted state. An error names the nearest states. kDataLoss: a file is damaged
 // or missing, so a copy may help. kNotFound: the archive never had the state, or has deleted it.

@@ -22,15 +22,15 @@ Finding RiskOf(std::string subject, std::string text) {
 }
 
 std::vector<KnownState> StatesOf(const Coverage& coverage,
-                                 const std::vector<backup::Manifest>& backups) {
+                                 const std::vector<backup::Brief>& backups) {
   std::vector<KnownState> states;
   for (const Range& range : coverage.ranges) {
     states.push_back({range.first_revision, range.from, range.gap});
     states.push_back({range.last_revision, range.to});
   }
-  for (const backup::Manifest& backup : backups) {
+  for (const backup::Brief& backup : backups) {
     if (!IsOriginalBackup(backup)) continue;
-    const bool is_offsite = backup.stored || !CanBeBase(backup);
+    const bool is_offsite = backup.is_copy() || !CanBeBase(backup);
     states.push_back({*backup.revision, backup.created, "", is_offsite ? backup.id : ""});
   }
   return states;
@@ -60,7 +60,7 @@ EraEnd FindEraEnd(const ArchiveReader& archive, const Era& era) {
 }
 
 std::vector<KnownState> ListStates(const ArchiveReader& archive,
-                                   const std::vector<backup::Manifest>& backups) {
+                                   const std::vector<backup::Brief>& backups) {
   return StatesOf(FindCoverage(archive, backups), backups);
 }
 
@@ -190,8 +190,8 @@ void AddRisks(const MomentSources& sources, FoundMoment& found) {
            sources.archive.EraOf(each) == era;
   });
   if (next == sources.backups.rend() || found.revision < found.position.revision) return;
-  const std::string changes =
-      DescribeChanges(SettingsOf(base), SettingsOf(sources.complete(*next)));
+  const std::optional<backup::Manifest> later = sources.load(*next);
+  const std::string changes = later ? DescribeChanges(SettingsOf(base), SettingsOf(*later)) : "";
   if (changes.empty()) return;
   found.risks.push_back(RiskOf("settings", "the members, version and users come from backup " +
                                                base.id + ", but in the next backup, taken at " +

@@ -3,6 +3,7 @@
 
 #include "exporter/archive/moment.h"
 #include "exporter/archive/time_search.h"
+#include "exporter/backup/brief.h"
 
 namespace warden::archive {
 
@@ -11,7 +12,7 @@ namespace warden::archive {
 Status ExplainMissingState(const MomentSources& sources, const Moment& moment, const Status& cause);
 // Returns the backups, and both ends of each recovery window.
 std::vector<KnownState> ListStates(const ArchiveReader& archive,
-                                   const std::vector<backup::Manifest>& backups);
+                                   const std::vector<backup::Brief>& backups);
 
 // Notes which revision the time resolved to, and warns if the clock was stepped afterwards.
 void RemarkOnTime(const RevisionAt& at, WallTime time, Findings& notes);

@@ -52,8 +52,8 @@ std::optional<std::int64_t> FirstDifference(const Digests& one, const Digests& o
 }  // namespace
 
 Result<std::string> CompareBackups(const ArchiveReader& archive, Files& files,
-                                   const Files::Path& catalogue, const backup::Manifest& before,
-                                   const backup::Manifest& after, const std::stop_token& stop) {
+                                   const Files::Path& catalogue, const backup::Brief& before,
+                                   const backup::Brief& after, const std::stop_token& stop) {
   WARDEN_ASSIGN_OR_RETURN(const OpenSnapshot old,
                           OpenSnapshotFile(files, catalogue / backup::SnapshotName(before.id)));
   WARDEN_ASSIGN_OR_RETURN(const OpenSnapshot fresh,

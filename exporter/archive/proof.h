@@ -6,7 +6,7 @@
 #include <string>
 
 #include "exporter/archive/reader.h"
-#include "exporter/backup/manifest.h"
+#include "exporter/backup/brief.h"
 #include "exporter/base/files.h"
 #include "exporter/base/result.h"
 
@@ -15,7 +15,7 @@ namespace warden::archive {
 // Returns where the two differ, in one line; empty: nowhere. kNotFound: the archive does not lead
 // from the one to the other. Else fails as History::ForEachAfter and mvcc::KeySpace::ForEach.
 Result<std::string> CompareBackups(const ArchiveReader& archive, Files& files,
-                                   const Files::Path& catalogue, const backup::Manifest& before,
-                                   const backup::Manifest& after, const std::stop_token& stop);
+                                   const Files::Path& catalogue, const backup::Brief& before,
+                                   const backup::Brief& after, const std::stop_token& stop);
 
 }  // namespace warden::archive

@@ -15,6 +15,7 @@
 #include "exporter/archive/index.h"
 #include "exporter/archive/remote.h"
 #include "exporter/archive/store.h"
+#include "exporter/backup/brief.h"
 
 namespace warden::archive {
 
@@ -46,6 +47,9 @@ class ArchiveReader {
   const ArchiveListing& listing() const { return listing_; }
   const Eras& eras() const { return eras_; }
   Era EraOf(const backup::Manifest& backup) const {
+    return eras_.At(backup.cluster_id, backup.created);
+  }
+  Era EraOf(const backup::Brief& backup) const {
     return eras_.At(backup.cluster_id, backup.created);
   }
   // Histories uploaded by clones. Their chains are excluded from listing().

@@ -32,16 +32,16 @@ std::optional<Cutoff> FindCutoff(const ArchiveListing& archive, Nanoseconds keep
 }
 
 // Whether the archive has a pin on the backup that is still active at `until`.
-bool IsPinnedAsBase(const backup::Manifest& backup, WallTime until) {
+bool IsPinnedAsBase(const backup::Brief& backup, WallTime until) {
   return std::ranges::any_of(backup.holds, [&](const backup::Hold& pin) {
     return pin.kind == backup::PinKind::kArchiveBase && pin.IsActive(until);
   });
 }
 
-void PlanPins(std::span<const backup::Manifest* const> backups, Seconds keep_within, WallTime now,
+void PlanPins(std::span<const backup::Brief* const> backups, Seconds keep_within, WallTime now,
               KeepPlan& plan) {
-  const backup::Manifest* last_pinned = nullptr;
-  for (const backup::Manifest* backup : backups) {
+  const backup::Brief* last_pinned = nullptr;
+  for (const backup::Brief* backup : backups) {
     const bool is_needed = last_pinned == nullptr || HasArchiveHold(*backup) ||
                            backup->created - last_pinned->created >= keep_within / 4;
     if (!is_needed) continue;
@@ -52,7 +52,7 @@ void PlanPins(std::span<const backup::Manifest* const> backups, Seconds keep_wit
 }
 
 // Counts the bases that are older than the one needed to restore the cutoff time.
-std::size_t CountOldBases(const std::vector<const backup::Manifest*>& bases, const Cutoff& cutoff) {
+std::size_t CountOldBases(const std::vector<const backup::Brief*>& bases, const Cutoff& cutoff) {
   std::size_t old = 0;
   for (std::size_t i = 0; i < bases.size(); ++i) {
     const std::optional<WallTime> from = FirstTimeAfter(*bases[i], *cutoff.period);
@@ -63,7 +63,7 @@ std::size_t CountOldBases(const std::vector<const backup::Manifest*>& bases, con
 
 // The oldest chain that is needed to restore `chain` from its beginning. After a restart, a chain
 // without a base of its own relies on that of a chain before it.
-const Chain* FindChainWithBase(const Chain& chain, const std::vector<backup::Manifest>& backups,
+const Chain* FindChainWithBase(const Chain& chain, const std::vector<backup::Brief>& backups,
                                const ArchiveListing& archive, const Eras& eras) {
   const auto has_base = [&](const Chain* each) {
     return !BackupsOn(*each, archive.NewestOf(*each), backups, eras).empty();
@@ -76,22 +76,22 @@ const Chain* FindChainWithBase(const Chain& chain, const std::vector<backup::Man
 
 }  // namespace
 
-bool HasArchiveHold(const backup::Manifest& backup) {
+bool HasArchiveHold(const backup::Brief& backup) {
   return IsPinnedAsBase(backup, WallTime::min());
 }
 
-bool MayRequestBase(const std::vector<backup::Manifest>& backups, bool is_restorable,
+bool MayRequestBase(const std::vector<backup::Brief>& backups, bool is_restorable,
                     Seconds keep_within, WallTime now) {
   constexpr int kRestartBasesMax = 3;
   constexpr int kGapBasesMax = 12;
   const Seconds period = std::min<Seconds>(keep_within / 4, std::chrono::hours(6));
-  const auto recent = std::ranges::count_if(backups, [&](const backup::Manifest& backup) {
+  const auto recent = std::ranges::count_if(backups, [&](const backup::Brief& backup) {
     return HasArchiveHold(backup) && !backup.IsFromFuture(now) && now - backup.created < period;
   });
   return recent < (is_restorable ? kRestartBasesMax : kGapBasesMax);
 }
 
-KeepPlan PlanKeeping(const std::vector<backup::Manifest>& backups, const ArchiveListing& archive,
+KeepPlan PlanKeeping(const std::vector<backup::Brief>& backups, const ArchiveListing& archive,
                      const Eras& eras, Seconds keep_within, WallTime now) {
   KeepPlan plan;
   const std::optional<Cutoff> cutoff = FindCutoff(archive, keep_within);

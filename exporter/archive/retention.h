@@ -14,12 +14,12 @@
 
 #include "exporter/archive/eras.h"
 #include "exporter/archive/store.h"
-#include "exporter/backup/manifest.h"
+#include "exporter/backup/brief.h"
 
 namespace warden::archive {
 
 // Whether the archive has pinned the backup, even if the pin has expired.
-bool HasArchiveHold(const backup::Manifest& backup);
+bool HasArchiveHold(const backup::Brief& backup);
 
 // The changes that retention makes.
 struct KeepPlan {
@@ -31,13 +31,13 @@ struct KeepPlan {
 
 // Pins about one base per quarter of `keep_within`, so that the archive never has to reach back
 // much further than `keep_within`.
-KeepPlan PlanKeeping(const std::vector<backup::Manifest>& backups, const ArchiveListing& archive,
+KeepPlan PlanKeeping(const std::vector<backup::Brief>& backups, const ArchiveListing& archive,
                      const Eras& eras, Seconds keep_within, WallTime now);
 
 // Rate-limits requests for a new base. Each chain pins its first base, so a crash loop or a series
 // of gaps would otherwise fill the disk. The limit is lower if the chain `is_restorable` from an
 // earlier chain's base. A chain that is refused gets a base from the next scheduled backup.
-bool MayRequestBase(const std::vector<backup::Manifest>& backups, bool is_restorable,
+bool MayRequestBase(const std::vector<backup::Brief>& backups, bool is_restorable,
                     Seconds keep_within, WallTime now);
 
 }  // namespace warden::archive

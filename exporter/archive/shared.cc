@@ -89,7 +89,7 @@ void DropCoveredGaps(const Coverage& shared, Coverage& local) {
 }
 
 std::vector<SharedWindow> FindSharedWindows(const ArchiveReader& archive,
-                                            const std::vector<backup::Manifest>& copies) {
+                                            const std::vector<backup::Brief>& copies) {
   const ArchiveListing& listing = archive.listing();
   if (std::ranges::none_of(listing.chains, &Chain::is_fetched)) return {};
   Coverage coverage = FindCoverage(archive, copies);

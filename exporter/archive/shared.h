@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "exporter/archive/destination.h"
+#include "exporter/backup/brief.h"
 
 namespace warden::archive {
 
@@ -17,7 +18,7 @@ void DropCoveredGaps(const Coverage& shared, Coverage& local);
 
 // Returns the combined windows, or none unless several hosts have recorded at the same time.
 std::vector<SharedWindow> FindSharedWindows(const ArchiveReader& archive,
-                                            const std::vector<backup::Manifest>& copies);
+                                            const std::vector<backup::Brief>& copies);
 // Sorts the windows, and joins those that overlap. Pure.
 std::vector<SharedWindow> JoinWindows(std::vector<SharedWindow> windows);
 

@@ -16,11 +16,11 @@ Result<Kept> ReadKept(const config::BackupConfig& backup, const ArchiveStore& st
   WARDEN_ASSIGN_OR_RETURN(const ArchiveReader archive, ArchiveReader::Open(&store, nullptr, keys));
   WARDEN_RETURN_IF_ERROR(CheckNewestChainIsLocal(backup, store.files()));
   if (archive.listing().chains.empty()) return Kept();
-  WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing,
-                          backup::ListAbridged(store.files(), backup.directory));
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr summary,
+                          backup::ReadSummary(store.files(), backup.directory));
   return Summarize(archive.listing(),
                    Inspector(store.files(), clock, backup.directory)
-                       .Inspect(archive, listing.backups, keys,
+                       .Inspect(archive, summary->backups, keys,
                                 {.at = clock.Steady() + kStoredReadingTime, .stop = {}}));
 }
 

@@ -154,12 +154,12 @@ Result<Boundary> Bisect(const ArchiveReader& archive, const Candidate& candidate
 
 // Returns a lower bound without reading a segment: the start of the period, or the last backup
 // before the time.
-Boundary FindLowest(const ArchiveReader& archive, const std::vector<backup::Manifest>& backups,
+Boundary FindLowest(const ArchiveReader& archive, const std::vector<backup::Brief>& backups,
                     const Candidate& candidate, WallTime time) {
   const Period& period = *candidate.period;
   Boundary lowest{.before = period.first_revision, .before_time = period.from};
   std::int64_t next_backup = lowest.next_backup;
-  for (const backup::Manifest* backup :
+  for (const backup::Brief* backup :
        BackupsOn(*candidate.chain, candidate.highest(), backups, archive.eras())) {
     if (backup->started > time) next_backup = std::min(next_backup, *backup->revision);
     if (*backup->revision < lowest.before || backup->created > time) continue;
@@ -171,7 +171,7 @@ Boundary FindLowest(const ArchiveReader& archive, const std::vector<backup::Mani
 }
 
 Result<std::int64_t> SearchPeriod(const ArchiveReader& archive,
-                                  const std::vector<backup::Manifest>& backups,
+                                  const std::vector<backup::Brief>& backups,
                                   const Candidate& candidate, WallTime time) {
   WARDEN_RETURN_IF_ERROR(archive.Admit(*candidate.chain));
   WARDEN_ASSIGN_OR_RETURN(
@@ -201,7 +201,7 @@ Result<std::int64_t> SearchPeriod(const ArchiveReader& archive,
 }  // namespace
 
 Result<RevisionAt> FindRevisionAt(const ArchiveReader& archive,
-                                  const std::vector<backup::Manifest>& backups, WallTime time) {
+                                  const std::vector<backup::Brief>& backups, WallTime time) {
   const std::vector<Candidate> candidates = FindCandidates(archive.listing(), time);
   WARDEN_RETURN_IF_ERROR(CheckUnambiguous(candidates));
   Status failure(Code::kNotFound, "the archive does not cover this time");

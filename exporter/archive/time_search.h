@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "exporter/archive/reader.h"
-#include "exporter/backup/manifest.h"
+#include "exporter/backup/brief.h"
 
 namespace warden::archive {
 
@@ -22,6 +22,6 @@ struct RevisionAt {
 // kFailedPrecondition if the time is ambiguous or quarantined. Other errors come from
 // ArchiveReader::Read().
 Result<RevisionAt> FindRevisionAt(const ArchiveReader& archive,
-                                  const std::vector<backup::Manifest>& backups, WallTime time);
+                                  const std::vector<backup::Brief>& backups, WallTime time);
 
 }  // namespace warden::archive

@@ -13,7 +13,7 @@ constexpr std::int64_t kAnyRevision = std::numeric_limits<std::int64_t>::max();
 
 class CutPlanner {
  public:
-  CutPlanner(const std::vector<backup::Manifest>& backups, const ArchiveListing& archive,
+  CutPlanner(const std::vector<backup::Brief>& backups, const ArchiveListing& archive,
              const Eras& eras)
       : backups_(backups), archive_(archive), eras_(eras) {}
 
@@ -23,7 +23,7 @@ class CutPlanner {
       if (chain.is_fetched()) continue;
       last = &chain;
       const auto bases = BasesOf(chain);
-      for (const backup::Manifest* base : bases) {
+      for (const backup::Brief* base : bases) {
         if (HasArchiveHold(*base) || base == bases.back()) AddCut(chain, base);
       }
     }
@@ -32,7 +32,7 @@ class CutPlanner {
   }
 
  private:
-  std::vector<const backup::Manifest*> BasesOf(const Chain& chain) const {
+  std::vector<const backup::Brief*> BasesOf(const Chain& chain) const {
     return BackupsOn(chain, archive_.NewestOf(chain), backups_, eras_);
   }
 
@@ -52,7 +52,7 @@ class CutPlanner {
     return is_whole ? kAnyRevision : dropped;
   }
 
-  void AddCut(const Chain& at, const backup::Manifest* base) {
+  void AddCut(const Chain& at, const backup::Brief* base) {
     WindowCut cut;
     std::set<std::string> unneeded;
     std::set<std::string> needed;  // two chains can share a base
@@ -63,7 +63,7 @@ class CutPlanner {
       } else if (&chain < &at && !chain.is_fetched() && !chain.is_open()) {
         dropped = DropSegments(chain, kAnyRevision, true, cut);
       }
-      for (const backup::Manifest* each : BasesOf(chain)) {
+      for (const backup::Brief* each : BasesOf(chain)) {
         const bool is_given_up = base == nullptr && !chain.is_fetched();
         (*each->revision < dropped || is_given_up ? unneeded : needed).insert(each->id);
       }
@@ -71,7 +71,7 @@ class CutPlanner {
     // The last cut releases every base. An archive that has stopped for lack of space has no more
     // segments to drop, and its pins would block the next backup forever.
     bool releases_pin = false;
-    for (const backup::Manifest& each : backups_) {
+    for (const backup::Brief& each : backups_) {
       if (base != nullptr || !HasArchiveHold(each) || needed.contains(each.id)) continue;
       unneeded.insert(each.id);
       releases_pin = true;
@@ -92,7 +92,7 @@ class CutPlanner {
     cuts_.push_back(std::move(cut));
   }
 
-  const std::vector<backup::Manifest>& backups_;
+  const std::vector<backup::Brief>& backups_;
   const ArchiveListing& archive_;
   const Eras& eras_;
   std::set<std::string> dropped_;  // segments and chains
@@ -101,7 +101,7 @@ class CutPlanner {
 
 }  // namespace
 
-std::vector<WindowCut> PlanCuts(const std::vector<backup::Manifest>& backups,
+std::vector<WindowCut> PlanCuts(const std::vector<backup::Brief>& backups,
                                 const ArchiveListing& archive, const Eras& eras) {
   return CutPlanner(backups, archive, eras).Plan();
 }

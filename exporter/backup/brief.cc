@@ -14,7 +14,6 @@ namespace {
 // The file is only a local cache, so numbers are stored in their in-memory representation. Change
 // this magic string whenever the fields change.
 constexpr std::string_view kBriefsMagic = "EWSUM3\r\n";
-constexpr const char* kCompactRevisionField = "compact_revision";
 
 template <typename Value>
 concept Plain =
@@ -165,30 +164,6 @@ Brief Brief::Of(const Manifest& manifest) {
   }
   brief.members_digest = members.value();
   return brief;
-}
-
-Manifest Brief::Expand() const {
-  Manifest manifest;
-  manifest.is_abridged = true;
-  manifest.id = id;
-  manifest.cluster_id = cluster_id;
-  manifest.revision_before = revision_before;
-  manifest.revision = revision;
-  if (compact_revision) manifest.contents[kCompactRevisionField] = *compact_revision;
-  manifest.started = started;
-  manifest.created = created;
-  manifest.size_bytes = size_bytes;
-  manifest.local = local;
-  if (stored_bytes) {
-    manifest.stored.emplace().size_bytes = *stored_bytes;
-    manifest.stored->encryption = is_encrypted ? "age" : "none";
-  }
-  manifest.verification_level = verification_level;
-  if (is_assembled) manifest.backup_origin = BackupOrigin::kAssembled;
-  manifest.quarantined = quarantined;
-  manifest.quarantine_cause = quarantine_cause;
-  manifest.holds = holds;
-  return manifest;
 }
 
 std::vector<Hold> Brief::ActiveHolds(WallTime now) const {

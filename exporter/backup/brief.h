@@ -43,10 +43,10 @@ struct Brief {
   std::vector<snapshot::MemberVote> votes = {};  // empty for a copy
 
   static Brief Of(const Manifest& manifest);
-  // A manifest with these fields, for code that takes manifests. It is marked as abridged.
-  Manifest Expand() const;
 
   bool verified() const { return verification_level >= 2 && quarantined.empty(); }
+  bool is_copy() const { return stored_bytes.has_value(); }
+  WallTime data_time() const { return DataTimeOf(started, created); }
   bool failed_drill() const { return !quarantined.empty() && !IsAboutCluster(quarantine_cause); }
   bool IsFromFuture(WallTime now) const { return created > now + kClockSkewMax; }
   std::vector<Hold> ActiveHolds(WallTime now) const;

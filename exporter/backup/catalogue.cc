@@ -83,41 +83,6 @@ const Manifest* Listing::OriginalOf(const Manifest& backup) const {
   return oldest == backups.rend() || oldest->id == backup.id ? nullptr : &*oldest;
 }
 
-std::vector<Unusable> Listing::UnusableAfter(const Manifest& chosen) const {
-  const std::string_view prefix = "damaged: ";
-  // The newest so far.
-  Unusable damaged{.id = chosen.id, .fault = {}, .is_damaged = true, .may_have_good_copy = true};
-  for (const Stranger& stranger : strangers) {
-    const std::string id = stranger.name.substr(0, stranger.name.find('.'));
-    if (!stranger.damaged || id <= damaged.id) continue;
-    const bool has_prefix = stranger.reason.starts_with(prefix);
-    const std::string reason = stranger.reason.substr(has_prefix ? prefix.size() : 0);
-    damaged.id = id;
-    damaged.fault = "damaged (" + ToSingleLine(reason) + ")";
-  }
-  std::vector<Unusable> found;
-  if (!damaged.fault.empty()) found.push_back(std::move(damaged));
-  const auto quarantined = std::ranges::find_if(
-      backups, [](const Manifest& backup) { return !backup.quarantined.empty(); });
-  if (quarantined != backups.end() && quarantined->created > chosen.created) {
-    found.push_back({.id = quarantined->id,
-                     .fault = "in quarantine (" + ToSingleLine(quarantined->quarantined) + ")",
-                     .may_have_good_copy = quarantined->failed_drill()});
-  }
-  return found;
-}
-
-const Manifest* FindLatest(const std::vector<Manifest>& backups, WallTime now, int level_min) {
-  const Manifest* newest = nullptr;
-  for (const Manifest& backup : backups) {
-    if (!backup.quarantined.empty()) continue;
-    if (level_min > 0 && backup.verification_level < level_min) continue;
-    if (!backup.IsFromFuture(now)) return &backup;
-    if (newest == nullptr) newest = &backup;
-  }
-  return newest;
-}
-
 Result<Manifest> ReadBackup(Files& files, const Files::Path& directory, const std::string& id) {
   WARDEN_ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(files, directory, id));
   WARDEN_ASSIGN_OR_RETURN(manifest.local, FindLocalFile(files, directory, id, manifest.size_bytes));

@@ -58,15 +58,6 @@ struct Stranger {
   bool damaged = false;  // it was, or looks like, a backup; else it is none of ours
 };
 
-// A backup that cannot be restored as it is.
-struct Unusable {
-  std::string id;
-  std::string fault;        // "damaged (REASON)", "in quarantine (REASON)"; one line
-  bool is_damaged = false;  // else it is in quarantine
-  // Whether a copy at a destination may be good.
-  bool may_have_good_copy = false;
-};
-
 struct Listing {
   std::vector<Manifest> backups;    // newest first, by when they were complete
   std::vector<Stranger> strangers;  // damaged or foreign files; never touched
@@ -77,15 +68,7 @@ struct Listing {
   // The oldest backup with the same cluster, revision and database as this one: another warden's,
   // or one of a cluster that did not change. nullptr if it is the first of its kind.
   const Manifest* OriginalOf(const Manifest& backup) const;
-  // The newest damaged backup and the newest backup in quarantine, if they are newer than `chosen`.
-  std::vector<Unusable> UnusableAfter(const Manifest& chosen) const;
 };
-
-// The backup that "latest" means: the newest that is neither in quarantine nor dated in the future.
-// If there are only dates in the future, the clock of this machine may be wrong, and the newest
-// counts. `backups` begin with the newest. Backups that were not verified to `level_min` are
-// passed over. nullptr if no backup is left.
-const Manifest* FindLatest(const std::vector<Manifest>& backups, WallTime now, int level_min = 0);
 
 // Reads the directory. Works beside a running writer and without rights to write; a backup that is
 // removed while it lists is left out. Fails only if the directory itself cannot be read.

@@ -37,7 +37,6 @@ std::string Partial(std::string name) {
 }
 
 Result<std::string> DumpManifest(const Manifest& manifest) {
-  if (manifest.is_abridged) return Status(Code::kInternal, "an abridged manifest cannot be stored");
   std::string text = DumpJson(ToJson(manifest), 2) + "\n";
   if (text.size() <= kManifestBytesMax) return text;
   return Status(Code::kResourceExhausted, "the manifest has " + std::to_string(text.size()) +
@@ -125,7 +124,7 @@ Result<Manifest> ChangeManifest(Files& files, const Files::Path& directory, cons
   WARDEN_ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(files, directory, id));
   const Manifest before = manifest;
   change(manifest);
-  WARDEN_RETURN_IF_ERROR(LogMarksChange(files, directory, before, manifest));
+  WARDEN_RETURN_IF_ERROR(LogMarksChange(files, directory, Brief::Of(before), Brief::Of(manifest)));
   WARDEN_RETURN_IF_ERROR(WriteManifest(files, directory, manifest));
   return manifest;
 }

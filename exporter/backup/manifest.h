@@ -64,6 +64,12 @@ inline constexpr std::string_view kKeyedDigestField = "keyed_digest";
 // The clocks of two machines can differ by this much. A later time is dated in the future.
 inline constexpr Seconds kClockSkewMax{300};
 
+// A backup has no write that is later than this time. A member fixes the data when the stream
+// opens, which takes seconds; the stream itself can take minutes.
+inline WallTime DataTimeOf(WallTime started, WallTime created) {
+  return started == WallTime() ? created : std::min<WallTime>(created, started + Seconds(30));
+}
+
 struct Manifest {
   std::string id;  // sorts by time; names the files
   std::string job_id;
@@ -104,7 +110,6 @@ struct Manifest {
   std::string fetched_from;          // the destination that it came back from; empty: taken here
   std::string keyed_digest;          // hex, of all this (manifest_proof.h); empty: it has none
   Json unknown;                      // fields that a newer version wrote, kept as they are
-  bool is_abridged = false;          // it has only the fields of a Brief, and cannot be stored
   LocalFile local = {};
   BackupOrigin backup_origin = BackupOrigin::kSnapshot;
   bool has_legacy_origin = false;  // it was not stored, and adding it would break the signature
@@ -118,11 +123,7 @@ struct Manifest {
   bool failed_drill() const { return !quarantined.empty() && !IsAboutCluster(quarantine_cause); }
   // The clock of the machine that took the backup, or of this machine, was wrong.
   bool IsFromFuture(WallTime now) const { return created > now + kClockSkewMax; }
-  // The backup has no write that is later than this time. A member fixes the data when the stream
-  // opens, which takes seconds; the stream itself can take minutes.
-  WallTime data_time() const {
-    return started == WallTime() ? created : std::min<WallTime>(created, started + Seconds(30));
-  }
+  WallTime data_time() const { return DataTimeOf(started, created); }
   bool pinned(WallTime now) const {
     return std::ranges::any_of(holds, [&](const Hold& hold) { return hold.IsActive(now); });
   }

@@ -98,8 +98,8 @@ LocalMarks UnpinLog::Find(const std::string& backup_id) const {
   return found == backups.end() ? LocalMarks{.backup_id = backup_id} : *found;
 }
 
-Status LogMarksChange(Files& files, const Files::Path& directory, const Manifest& before,
-                      const Manifest& after) {
+Status LogMarksChange(Files& files, const Files::Path& directory, const Brief& before,
+                      const Brief& after) {
   const Marks old_marks = Marks::SharedOf(before);
   const Marks new_marks = Marks::SharedOf(after);
   if (old_marks == new_marks) return {};

@@ -48,7 +48,7 @@ struct UnpinLog {
 };
 
 // Call this under LockChanges, before the manifest is replaced.
-Status LogMarksChange(Files& files, const Files::Path& directory, const Manifest& before,
-                      const Manifest& after);
+Status LogMarksChange(Files& files, const Files::Path& directory, const Brief& before,
+                      const Brief& after);
 
 }  // namespace warden::backup

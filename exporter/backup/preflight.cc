@@ -101,9 +101,10 @@ void ExpectClusterOf(const Manifest& newest, const Files::Path& directory,
 Result<std::vector<snapshot::Source>> PreviewSources(etcd::Cluster& cluster,
                                                      const Files::Path& directory, const Env& env) {
   snapshot::Context context{.env = env, .cluster = cluster};
-  WARDEN_ASSIGN_OR_RETURN(const auto listing, IfPresent(ListAbridged(env.files, directory)));
-  const Manifest* newest = listing ? listing->NewestGood() : nullptr;
-  if (newest != nullptr) ExpectClusterOf(*newest, directory, context);
+  WARDEN_ASSIGN_OR_RETURN(const auto summary, IfPresent(ReadSummary(env.files, directory)));
+  if (summary && (*summary)->newest_good) {
+    ExpectClusterOf(*(*summary)->newest_good, directory, context);
+  }
   return snapshot::FindSources(context, {.at = SteadyTime::max(), .stop = env.stop});
 }
 

@@ -1,8 +1,11 @@
 #include "exporter/backup/summary.h"
 
 #include <algorithm>
+#include <iterator>
 #include <numeric>
 #include <tuple>
+
+#include "exporter/base/text.h"
 
 namespace warden::backup {
 
@@ -35,14 +38,45 @@ const Brief* Summary::OriginalOf(const Brief& backup) const {
   return oldest == backups.rend() || oldest->id == backup.id ? nullptr : &*oldest;
 }
 
-std::vector<Manifest> Summary::Expand(const std::function<bool(const Brief&)>& is_wanted) const {
-  std::vector<Manifest> manifests;
-  if (!is_wanted) manifests.reserve(backups.size());
-  for (const Brief& each : backups) {
-    if (is_wanted && !is_wanted(each)) continue;
-    manifests.push_back(newest_good && newest_good->id == each.id ? *newest_good : each.Expand());
+std::vector<Brief> Summary::Select(const std::function<bool(const Brief&)>& is_wanted) const {
+  std::vector<Brief> selected;
+  std::ranges::copy_if(backups, std::back_inserter(selected), is_wanted);
+  return selected;
+}
+
+std::vector<Unusable> Summary::UnusableAfter(const Brief& chosen) const {
+  const std::string_view prefix = "damaged: ";
+  // The newest so far.
+  Unusable damaged{.id = chosen.id, .fault = {}, .is_damaged = true, .may_have_good_copy = true};
+  for (const Stranger& stranger : strangers) {
+    const std::string id = stranger.name.substr(0, stranger.name.find('.'));
+    if (!stranger.damaged || id <= damaged.id) continue;
+    const bool has_prefix = stranger.reason.starts_with(prefix);
+    const std::string reason = stranger.reason.substr(has_prefix ? prefix.size() : 0);
+    damaged.id = id;
+    damaged.fault = "damaged (" + ToSingleLine(reason) + ")";
   }
-  return manifests;
+  std::vector<Unusable> found;
+  if (!damaged.fault.empty()) found.push_back(std::move(damaged));
+  const auto quarantined = std::ranges::find_if(
+      backups, [](const Brief& backup) { return !backup.quarantined.empty(); });
+  if (quarantined != backups.end() && quarantined->created > chosen.created) {
+    found.push_back({.id = quarantined->id,
+                     .fault = "in quarantine (" + ToSingleLine(quarantined->quarantined) + ")",
+                     .may_have_good_copy = quarantined->failed_drill()});
+  }
+  return found;
+}
+
+const Brief* FindLatest(const std::vector<Brief>& backups, WallTime now, int level_min) {
+  const Brief* newest = nullptr;
+  for (const Brief& backup : backups) {
+    if (!backup.quarantined.empty()) continue;
+    if (level_min > 0 && backup.verification_level < level_min) continue;
+    if (!backup.IsFromFuture(now)) return &backup;
+    if (newest == nullptr) newest = &backup;
+  }
+  return newest;
 }
 
 SummaryPtr Summarize(const Listing& listing) {

@@ -1,7 +1,6 @@
 #include "exporter/backup/summary_cache.h"
 
 #include <algorithm>
-#include <set>
 #include <tuple>
 
 #include "exporter/backup/local_forms.h"
@@ -184,8 +183,10 @@ Status SummaryCache::Scan(bool checks_all) {
     // A backup that was deleted just now is missing in the next summary.
     is_current_ = is_current_ && complete.ok();
     if (!complete.ok() && complete.error().code() != Code::kNotFound) return complete.error();
-    next->newest_good = complete.ok() ? *std::move(complete) : good->Expand();
-    next->newest_good->local = good->local;
+    if (complete.ok()) {
+      complete->local = good->local;
+      next->newest_good = *std::move(complete);
+    }
   }
   summary_ = std::move(next);
   return {};
@@ -206,32 +207,20 @@ void SummaryCache::WatchNewest() {
   }
 }
 
-Result<Listing> ListAbridged(Files& files, const Files::Path& directory, Stored stored) {
-  WARDEN_ASSIGN_OR_RETURN(const SummaryPtr summary,
-                          SummaryCache::Of(files, directory, stored)->Read(Freshness::kNames));
-  Listing listing{.backups = summary->Expand(),
-                  .strangers = summary->strangers,
-                  .stored_bytes = summary->stored_bytes};
-  std::set<std::uint32_t> member_lists;
-  for (std::size_t i = 0; i < listing.backups.size(); ++i) {
-    if (!member_lists.insert(summary->backups[i].members_digest).second) continue;
-    Result<Manifest> complete = Complete(files, directory, listing.backups[i]);
-    if (complete.ok()) listing.backups[i] = *std::move(complete);
-  }
-  return listing;
+Result<SummaryPtr> ReadSummary(Files& files, const Files::Path& directory) {
+  return SummaryCache::Of(files, directory)->Read(Freshness::kNames);
 }
 
-Result<Manifest> Complete(Files& files, const Files::Path& directory, const Manifest& manifest) {
-  if (!manifest.is_abridged) return manifest;
-  WARDEN_ASSIGN_OR_RETURN(Manifest complete, ReadManifest(files, directory, manifest.id));
-  complete.local = manifest.local;
-  const bool is_same = complete.revision == manifest.revision &&
-                       complete.cluster_id == manifest.cluster_id &&
-                       complete.quarantined == manifest.quarantined &&
-                       complete.verification_level == manifest.verification_level;
-  if (is_same) return complete;
-  return Status(Code::kDataLoss, "the manifest of backup " + manifest.id +
-                                     " has changed since the backup was chosen");
+Result<Manifest> LoadManifest(Files& files, const Files::Path& directory, const Brief& backup) {
+  WARDEN_ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(files, directory, backup.id));
+  manifest.local = backup.local;
+  const bool is_same = manifest.revision == backup.revision &&
+                       manifest.cluster_id == backup.cluster_id &&
+                       manifest.quarantined == backup.quarantined &&
+                       manifest.verification_level == backup.verification_level;
+  if (is_same) return manifest;
+  return Status(Code::kDataLoss,
+                "the manifest of backup " + backup.id + " has changed since the backup was chosen");
 }
 
 }  // namespace warden::backup

@@ -88,11 +88,9 @@ class SummaryCache {
   std::size_t saved_reads_ = 0;  // `reads_` when the file was written
 };
 
-// As ListBackups, but faster: most manifests are abridged. The newest good backup is complete, and
-// so is one backup for each list of members.
-Result<Listing> ListAbridged(Files& files, const Files::Path& directory,
-                             Stored stored = Stored::kBackups);
-// Reads the manifest in `directory` if it is abridged.
-Result<Manifest> Complete(Files& files, const Files::Path& directory, const Manifest& manifest);
+// Lists a directory much faster than ListBackups, because it reads few manifests or none.
+Result<SummaryPtr> ReadSummary(Files& files, const Files::Path& directory);
+// Reads the manifest of a listed backup. kDataLoss: it no longer describes the same backup.
+Result<Manifest> LoadManifest(Files& files, const Files::Path& directory, const Brief& backup);
 
 }  // namespace warden::backup

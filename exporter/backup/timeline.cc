@@ -7,7 +7,7 @@
 namespace warden::backup {
 namespace {
 
-void AddSightings(const Manifest& backup, std::vector<Sighting>& sightings) {
+void AddSightings(const Brief& backup, std::vector<Sighting>& sightings) {
   // A clock that was set meanwhile tells nothing.
   if (backup.created < backup.started) return;
   sightings.push_back({.to = backup.started, .revision = backup.revision_before});
@@ -43,16 +43,16 @@ std::vector<Sighting> Timeline::Certain() const {
   return certain;
 }
 
-Timeline TimelineOf(const Listing& listing, const std::vector<RevisionMark>& marks,
+Timeline TimelineOf(const std::vector<Brief>& backups, const std::vector<RevisionMark>& marks,
                     std::uint64_t cluster_id, WallTime now) {
   std::vector<Sighting> sightings;
   std::vector<RevisionHolder> holders;
-  for (const Manifest& backup : listing.backups) {
+  for (const Brief& backup : backups) {
     const bool is_usable =
         backup.cluster_id == cluster_id && backup.quarantined.empty() && !backup.IsFromFuture(now);
     if (!is_usable) continue;
     AddSightings(backup, sightings);
-    const auto oldest = backup.CompactRevision();
+    const auto oldest = backup.compact_revision;
     if (!oldest || !backup.revision) continue;
     holders.push_back({.id = backup.id,
                        .created = backup.created,
@@ -69,9 +69,9 @@ Timeline TimelineOf(const Listing& listing, const std::vector<RevisionMark>& mar
 
 Result<Timeline> Timeline::Load(Files& files, const Files::Path& directory,
                                 std::uint64_t cluster_id, WallTime now) {
-  WARDEN_ASSIGN_OR_RETURN(const Listing listing, ListAbridged(files, directory));
+  WARDEN_ASSIGN_OR_RETURN(const SummaryPtr summary, ReadSummary(files, directory));
   const auto marks = LoadRevisionMarks(files, directory).IgnoreError("later times stay unknown");
-  return TimelineOf(listing, marks.value_or(std::vector<RevisionMark>()), cluster_id, now);
+  return TimelineOf(summary->backups, marks.value_or(std::vector<RevisionMark>()), cluster_id, now);
 }
 
 std::optional<StateAt> Timeline::At(WallTime time) const {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "exporter/backup/brief.h"
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/revision_marks.h"
 #include "exporter/base/clock.h"
@@ -73,7 +74,7 @@ class Timeline {
 };
 
 // Pure; for Load.
-Timeline TimelineOf(const Listing& listing, const std::vector<RevisionMark>& marks,
+Timeline TimelineOf(const std::vector<Brief>& backups, const std::vector<RevisionMark>& marks,
                     std::uint64_t cluster_id, WallTime now);
 
 // A mark has the time at which the members were asked. Scrapes do not wait longer for the answers,

@@ -88,11 +88,11 @@ Findings CheckUpgrade(const config::ClusterConfig& cluster, const etcd::ClusterV
              .found = cause,
              .advice = advice}};
   };
-  const auto listing = backup::ListAbridged(files, cluster.backup->directory);
+  const auto listing = backup::ReadSummary(files, cluster.backup->directory);
   if (!listing.ok() && listing.error().code() != Code::kNotFound)
     return unchecked(listing.error().message());
-  const backup::Manifest* newest = listing.ok() ? listing->NewestGood() : nullptr;
-  if (newest == nullptr) return {};
+  const auto newest = listing.ok() ? (*listing)->newest_good : std::nullopt;
+  if (!newest) return {};
   if (!newest->members.empty() && !CompareMembers(newest->members, *members).empty()) {
     return unchecked(
         "the members have changed since the newest backup",

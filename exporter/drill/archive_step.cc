@@ -39,8 +39,7 @@ Result<DrillSteps::Found> DrillSteps::GoForward() {
           recovery_point::FindDestination(request_.backup, chosen_.destination)) {
     // A replacement host has no local records, so check that listing the destination finds the
     // copy.
-    WARDEN_RETURN_IF_ERROR(
-        offsite::AskForCopy(*destination, chosen_.backup.id, deadline_).status());
+    WARDEN_RETURN_IF_ERROR(offsite::AskForCopy(*destination, backup_.id, deadline_).status());
     WARDEN_ASSIGN_OR_RETURN(
         remote_archive, archive::RemoteArchive::Open(context_.env.files,
                                                      {.destination = *destination,
@@ -57,13 +56,13 @@ Result<DrillSteps::Found> DrillSteps::GoForward() {
   if (!reader.refusal().ok()) {
     receipt_.notes.push_back("part of the archive was not tested: " + reader.refusal().message());
   }
-  const archive::Era era = reader.EraOf(chosen_.backup);
+  const archive::Era era = reader.EraOf(backup_);
   std::int64_t revision = archive::kEndOfArchive;
   const std::int64_t newest = archive::History(reader, era).Reach(*receipt_.revision);
   if (is_scheduled && !remote_archive && newest > *receipt_.revision) {
     std::random_device random;
     revision = std::uniform_int_distribution<std::int64_t>(*receipt_.revision + 1, newest)(random);
-  } else if (archive::AreLaterChangesAbandoned(reader, chosen_.backup, context_.env.clock.Now())) {
+  } else if (archive::AreLaterChangesAbandoned(reader, backup_, context_.env.clock.Now())) {
     return Found();
   }
   WARDEN_ASSIGN_OR_RETURN(archive::OpenSnapshot snapshot,
@@ -71,7 +70,7 @@ Result<DrillSteps::Found> DrillSteps::GoForward() {
   WARDEN_ASSIGN_OR_RETURN(
       const archive::FoundMoment moment,
       archive::Replay(reader,
-                      {.manifest = chosen_.backup,
+                      {.manifest = backup_,
                        .snapshot = std::make_shared<archive::OpenSnapshot>(std::move(snapshot))},
                       revision, deadline_.stop));
   if (revision == archive::kEndOfArchive) WARDEN_RETURN_IF_ERROR(CheckReachedEnd(reader, moment));

@@ -21,8 +21,8 @@ constexpr int kCopyTurn = 1;
 constexpr int kLeastRecentTurn = 3;
 
 // A drill rehearses the backup that a restore would choose, but "latest" must have been verified.
-const backup::Manifest* Select(const std::vector<backup::Manifest>& backups, std::string_view name,
-                               WallTime now) {
+const backup::Brief* Select(const std::vector<backup::Brief>& backups, std::string_view name,
+                            WallTime now) {
   return recovery_point::SelectBackup(backups, name, now,
                                       static_cast<int>(snapshot::Level::kMeaning));
 }
@@ -42,12 +42,12 @@ std::size_t Recency(const std::vector<DrillReceipt>& receipts, const Matches& ma
 
 // The verified backup, other than the newest, whose last drill was longest ago; of those that had
 // none the oldest. nullptr if there is no other.
-const backup::Manifest* LeastRecent(const std::vector<backup::Manifest>& backups,
-                                    const std::vector<DrillReceipt>& receipts,
-                                    const backup::Manifest* newest) {
-  const backup::Manifest* best = nullptr;
+const backup::Brief* LeastRecent(const std::vector<backup::Brief>& backups,
+                                 const std::vector<DrillReceipt>& receipts,
+                                 const backup::Brief* newest) {
+  const backup::Brief* best = nullptr;
   std::size_t best_recency = 0;
-  for (const backup::Manifest& each : backups) {
+  for (const backup::Brief& each : backups) {
     if (&each == newest || !each.verified()) continue;
     const std::size_t recency = Recency(receipts, [&](const DrillReceipt& receipt) {
       return receipt.backup_id == each.id && receipt.destination.empty();
@@ -68,7 +68,7 @@ std::optional<ChosenBackup> LeastRecentCopy(const std::vector<DestinationCopies>
   std::optional<ChosenBackup> best;
   std::size_t best_recency = 0;
   for (const DestinationCopies& each : destinations) {
-    const backup::Manifest* copy = Select(each.copies, kLatest, now);
+    const backup::Brief* copy = Select(each.copies, kLatest, now);
     if (copy == nullptr) continue;
     const std::size_t recency = Recency(receipts, [&](const DrillReceipt& receipt) {
       return receipt.destination == each.destination;
@@ -81,10 +81,10 @@ std::optional<ChosenBackup> LeastRecentCopy(const std::vector<DestinationCopies>
   return best;
 }
 
-Result<std::string> CompleteIdAmong(const std::vector<backup::Manifest>& backups,
+Result<std::string> CompleteIdAmong(const std::vector<backup::Brief>& backups,
                                     const std::string& name) {
   std::vector<std::string> ids;
-  std::ranges::transform(backups, std::back_inserter(ids), &backup::Manifest::id);
+  std::ranges::transform(backups, std::back_inserter(ids), &backup::Brief::id);
   return backup::CompleteId(name, ids);
 }
 
@@ -98,9 +98,10 @@ Status NotFound(const std::string& id, const std::string& where) {
 
 Result<DrillSources> FindSources(Files& files, const config::BackupConfig& backup,
                                  const config::DrillConfig& drill) {
-  WARDEN_ASSIGN_OR_RETURN(backup::Listing listing, backup::ListAbridged(files, backup.directory));
-  DrillSources sources{.backups = std::move(listing.backups), .destinations = {}};
-  std::erase_if(sources.backups, [](const backup::Manifest& each) {
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr summary,
+                          backup::ReadSummary(files, backup.directory));
+  DrillSources sources{.backups = summary->backups, .destinations = {}};
+  std::erase_if(sources.backups, [](const backup::Brief& each) {
     return each.local.form == backup::LocalForm::kOffloaded;
   });
   if (!drill.copies) return sources;
@@ -110,8 +111,7 @@ Result<DrillSources> FindSources(Files& files, const config::BackupConfig& backu
         FindCopies(files, backup, each.name)
             .IgnoreError("the copier reports it, and the other sources still need drills");
     if (!copies) continue;
-    std::erase_if(copies->copies,
-                  [&](const backup::Manifest& copy) { return !CanOpen(copy, drill); });
+    std::erase_if(copies->copies, [&](const backup::Brief& copy) { return !CanOpen(copy, drill); });
     sources.destinations.push_back(*std::move(copies));
   }
   return sources;
@@ -124,16 +124,16 @@ Result<DestinationCopies> FindCopies(Files& files, const config::BackupConfig& b
                   "destination " + destination + " is not in the configuration");
   }
   const offsite::DestinationStore store(files, backup.directory, destination);
-  WARDEN_ASSIGN_OR_RETURN(std::vector<backup::Manifest> copies, store.ListAbridged());
+  WARDEN_ASSIGN_OR_RETURN(std::vector<backup::Brief> copies, store.ListBriefs());
   return DestinationCopies{.destination = destination, .copies = std::move(copies)};
 }
 
-Result<ChosenBackup> ChooseForSchedule(const std::vector<backup::Manifest>& backups,
+Result<ChosenBackup> ChooseForSchedule(const std::vector<backup::Brief>& backups,
                                        const std::vector<DrillReceipt>& receipts,
                                        const std::vector<DestinationCopies>& destinations,
                                        WallTime now) {
   const int turn = NextTurn(receipts);
-  const backup::Manifest* newest = Select(backups, kLatest, now);
+  const backup::Brief* newest = Select(backups, kLatest, now);
   if (turn == kCopyTurn || newest == nullptr) {
     if (auto copy = LeastRecentCopy(destinations, receipts, now)) {
       copy->turn = turn;
@@ -141,7 +141,7 @@ Result<ChosenBackup> ChooseForSchedule(const std::vector<backup::Manifest>& back
     }
   }
   if (turn == kLeastRecentTurn) {
-    if (const backup::Manifest* other = LeastRecent(backups, receipts, newest)) {
+    if (const backup::Brief* other = LeastRecent(backups, receipts, newest)) {
       return ChosenBackup{
           .backup = *other, .destination = {}, .choice = DrillChoice::kLeastRecent, .turn = turn};
     }
@@ -151,10 +151,10 @@ Result<ChosenBackup> ChooseForSchedule(const std::vector<backup::Manifest>& back
       .backup = *newest, .destination = {}, .choice = DrillChoice::kNewest, .turn = turn};
 }
 
-Result<ChosenBackup> ChooseNamed(const std::vector<backup::Manifest>& backups,
-                                 const std::string& id, WallTime now) {
+Result<ChosenBackup> ChooseNamed(const std::vector<backup::Brief>& backups, const std::string& id,
+                                 WallTime now) {
   WARDEN_ASSIGN_OR_RETURN(const std::string whole_id, CompleteIdAmong(backups, id));
-  const backup::Manifest* found = Select(backups, whole_id, now);
+  const backup::Brief* found = Select(backups, whole_id, now);
   if (found == nullptr) return NotFound(id, "in the backup directory");
   return ChosenBackup{.backup = *found,
                       .destination = {},
@@ -164,7 +164,7 @@ Result<ChosenBackup> ChooseNamed(const std::vector<backup::Manifest>& backups,
 Result<ChosenBackup> ChooseNamedCopy(const DestinationCopies& destination, const std::string& id,
                                      WallTime now) {
   WARDEN_ASSIGN_OR_RETURN(const std::string whole_id, CompleteIdAmong(destination.copies, id));
-  const backup::Manifest* found = Select(destination.copies, whole_id, now);
+  const backup::Brief* found = Select(destination.copies, whole_id, now);
   if (found == nullptr) {
     return NotFound(id, "at " + destination.destination)
         .WithRemedy(offsite::AdviseRebuild(destination.destination));
@@ -177,8 +177,8 @@ bool CanDrillFrom(const config::DestinationConfig& destination) {
   return offsite::AbilitiesOf(destination).must_read;
 }
 
-bool CanOpen(const backup::Manifest& copy, const config::DrillConfig& drill) {
-  return copy.stored && (copy.stored->encryption != "age" || !drill.age_identity_file.empty());
+bool CanOpen(const backup::Brief& copy, const config::DrillConfig& drill) {
+  return copy.is_copy() && (!copy.is_encrypted || !drill.age_identity_file.empty());
 }
 
 }  // namespace warden::drill

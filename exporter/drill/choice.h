@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "exporter/backup/brief.h"
 #include "exporter/backup/catalogue.h"
 #include "exporter/base/result.h"
 #include "exporter/config/backup_config.h"
@@ -20,11 +21,11 @@ inline constexpr int kDrillTurns = 4;
 
 struct DestinationCopies {
   std::string destination;
-  std::vector<backup::Manifest> copies;  // newest first
+  std::vector<backup::Brief> copies;  // newest first
 };
 
 struct DrillSources {
-  std::vector<backup::Manifest> backups;        // of the catalogue, newest first
+  std::vector<backup::Brief> backups;           // of the catalogue, newest first
   std::vector<DestinationCopies> destinations;  // with the copies that can be opened
 };
 
@@ -38,7 +39,7 @@ Result<DestinationCopies> FindCopies(Files& files, const config::BackupConfig& b
                                      const std::string& destination);
 
 struct ChosenBackup {
-  backup::Manifest backup;  // of a copy: as the destination has it
+  backup::Brief backup;     // of a copy: as the destination has it
   std::string destination;  // empty: from the catalogue
   DrillChoice choice = DrillChoice::kNamed;
   int turn = -1;
@@ -46,20 +47,20 @@ struct ChosenBackup {
 
 // Of the scheduled drill to come. `receipts` are the newest first. `destinations` are those whose
 // copies can be opened. kNotFound: there is no verified backup at all. Pure.
-Result<ChosenBackup> ChooseForSchedule(const std::vector<backup::Manifest>& backups,
+Result<ChosenBackup> ChooseForSchedule(const std::vector<backup::Brief>& backups,
                                        const std::vector<DrillReceipt>& receipts,
                                        const std::vector<DestinationCopies>& destinations,
                                        WallTime now);
 
 // By hand: "latest", the newest verified one, or an id. kNotFound says where it is not. Pure.
-Result<ChosenBackup> ChooseNamed(const std::vector<backup::Manifest>& backups,
-                                 const std::string& id, WallTime now);
+Result<ChosenBackup> ChooseNamed(const std::vector<backup::Brief>& backups, const std::string& id,
+                                 WallTime now);
 Result<ChosenBackup> ChooseNamedCopy(const DestinationCopies& destination, const std::string& id,
                                      WallTime now);
 
 // Whether a scheduled drill may begin with a copy from there: it may be read, not only written to.
 // Whether the private key is there to open them is known of each copy.
 bool CanDrillFrom(const config::DestinationConfig& destination);
-bool CanOpen(const backup::Manifest& copy, const config::DrillConfig& drill);
+bool CanOpen(const backup::Brief& copy, const config::DrillConfig& drill);
 
 }  // namespace warden::drill

@@ -98,7 +98,7 @@ std::span<const DrillSteps::Step> DrillSteps::All() {
 
 // The turn is kept from one step to the next, so that no wait counts as restore time.
 Result<DrillSteps::Found> DrillSteps::Run(const Step& step) {
-  const std::uint64_t bytes = chosen_.backup.size_bytes;
+  const std::uint64_t bytes = backup_.size_bytes;
   if (step.load == Load::kLight || (step.load == Load::kSource && !chosen_.destination.empty())) {
     turn_.reset();
   } else if (!turn_) {
@@ -114,27 +114,27 @@ Result<DrillSteps::Found> DrillSteps::Run(const Step& step) {
 Result<DrillSteps::Found> DrillSteps::Choose() {
   WARDEN_ASSIGN_OR_RETURN(chosen_, ChooseBackup());
   WARDEN_ASSIGN_OR_RETURN(
-      chosen_.backup, backup::Complete(context_.env.files, ManifestDirectory(), chosen_.backup));
-  receipt_.backup_id = chosen_.backup.id;
+      backup_, backup::LoadManifest(context_.env.files, ManifestDirectory(), chosen_.backup));
+  receipt_.backup_id = backup_.id;
   receipt_.destination = chosen_.destination;
   receipt_.choice = chosen_.choice;
   receipt_.turn = chosen_.turn;
-  if (!chosen_.backup.quarantined.empty()) {
-    receipt_.notes.push_back("the backup is quarantined: " + chosen_.backup.quarantined);
+  if (!backup_.quarantined.empty()) {
+    receipt_.notes.push_back("the backup is quarantined: " + backup_.quarantined);
   }
   if (chosen_.choice == DrillChoice::kNewest) NoteNewer();
   WARDEN_RETURN_IF_ERROR(CheckManifest());
-  return Found(chosen_.backup.id + ", " + receipt_.Source());
+  return Found(backup_.id + ", " + receipt_.Source());
 }
 
 // Notes which newer backups the drill cannot test.
 void DrillSteps::NoteNewer() {
-  const auto listing = backup::ListAbridged(context_.env.files, request_.backup.directory);
+  const auto listing = backup::ReadSummary(context_.env.files, request_.backup.directory);
   if (!listing.ok()) {
     receipt_.notes.push_back("newer backups could not be checked: " + listing.error().message());
     return;
   }
-  for (const backup::Unusable& each : listing->UnusableAfter(chosen_.backup)) {
+  for (const backup::Unusable& each : (*listing)->UnusableAfter(chosen_.backup)) {
     receipt_.notes.push_back("backup " + each.id + " is newer, but " + each.fault);
   }
 }
@@ -150,10 +150,9 @@ Status DrillSteps::CheckManifest() {
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys,
                           DigestKeys::Read(request_.backup.manifest_key_file));
   const Files::Path directory = ManifestDirectory();
-  WARDEN_ASSIGN_OR_RETURN(
-      const backup::ManifestProof proof,
-      backup::ProveStored(context_.env.files, directory, chosen_.backup.id, keys));
-  if (proof == backup::ManifestProof::kForged) return backup::ForgedManifest(chosen_.backup.id);
+  WARDEN_ASSIGN_OR_RETURN(const backup::ManifestProof proof,
+                          backup::ProveStored(context_.env.files, directory, backup_.id, keys));
+  if (proof == backup::ManifestProof::kForged) return backup::ForgedManifest(backup_.id);
   if (proof == backup::ManifestProof::kUnsigned) {
     receipt_.notes.push_back("the manifest is unsigned, so the backup cannot be authenticated");
   }
@@ -166,7 +165,7 @@ Result<ChosenBackup> DrillSteps::ChooseBackup() {
     WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr summary,
                             backup::SummaryCache::Of(context_.env.files, request_.backup.directory)
                                 ->Read(backup::Freshness::kNames));
-    Result<ChosenBackup> local = ChooseNamed(summary->Expand(recovery_point::CountsAsLocal),
+    Result<ChosenBackup> local = ChooseNamed(summary->Select(recovery_point::CountsAsLocal),
                                              request_.backup_id, context_.env.clock.Now());
     if (local.status().code() != Code::kNotFound) return local;
     Result<ChosenBackup> copy = ChooseFromCatalog(request_, context_.env);
@@ -201,10 +200,10 @@ Result<DrillSteps::Found> DrillSteps::FindSpace() {
 }
 
 std::uint64_t DrillSteps::BytesNeeded() const {
-  const std::uint64_t opened = Bounded(chosen_.backup.size_bytes);
+  const std::uint64_t opened = Bounded(backup_.size_bytes);
   const std::uint64_t needed = EtcdDiskBytes(opened);
   if (chosen_.destination.empty()) return needed;
-  const std::uint64_t packed = chosen_.backup.stored ? chosen_.backup.stored->size_bytes : 0;
+  const std::uint64_t packed = backup_.stored ? backup_.stored->size_bytes : 0;
   return needed + Bounded(packed) + opened;
 }
 
@@ -215,7 +214,7 @@ Status DrillSteps::ReserveSpace(std::uint64_t bytes) {
   disk::Request request{disk::Purpose::kOptional, bytes, {request_.backup.disk.min_free}};
   // `min_free` and the next snapshot concern the backup disk. Any other gets the default floor.
   if (here != there) request = {disk::Purpose::kUpkeep, bytes};
-  request.budget.database_bytes = Bounded(chosen_.backup.size_bytes);
+  request.budget.database_bytes = Bounded(backup_.size_bytes);
   space_.reset();
   WARDEN_ASSIGN_OR_RETURN(space_, disk::Reservation::Make(files, scratch_->path(), request));
   return {};
@@ -223,42 +222,42 @@ Status DrillSteps::ReserveSpace(std::uint64_t bytes) {
 
 Result<DrillSteps::Found> DrillSteps::Fetch() {
   if (chosen_.destination.empty()) {
-    path_ = request_.backup.directory / chosen_.backup.file;
-    if (chosen_.backup.local.form != backup::LocalForm::kCompressed) return Found();
+    path_ = request_.backup.directory / backup_.file;
+    if (backup_.local.form != backup::LocalForm::kCompressed) return Found();
     // Like a restore, the drill unpacks the backup only if there is room, and is slower otherwise.
-    const bool has_room = ReserveSpace(BytesNeeded() + Bounded(chosen_.backup.size_bytes)).ok();
+    const bool has_room = ReserveSpace(BytesNeeded() + Bounded(backup_.size_bytes)).ok();
     if (!has_room) {
       WARDEN_RETURN_IF_ERROR(ReserveSpace(BytesNeeded()));
       return Found();
     }
-    WARDEN_RETURN_IF_ERROR(offsite::Pack(context_.env.files, path_, chosen_.backup.sha256,
+    WARDEN_RETURN_IF_ERROR(offsite::Pack(context_.env.files, path_, backup_.sha256,
                                          scratch_->backup(), {.compress = false}, deadline_)
                                .status());
     path_ = scratch_->backup();
-    return Found("unpacked " + FormatBytes(chosen_.backup.size_bytes));
+    return Found("unpacked " + FormatBytes(backup_.size_bytes));
   }
   path_ = scratch_->backup();
   const SteadyTime began = context_.env.clock.Steady();
   WARDEN_RETURN_IF_ERROR(
-      offsite::DownloadCopy(context_.env.files, chosen_.backup,
+      offsite::DownloadCopy(context_.env.files, backup_,
                             *recovery_point::FindDestination(request_.backup, chosen_.destination),
                             {request_.drill.age_identity_file}, path_, deadline_));
   receipt_.fetch_duration = Since(began);
-  return Found(FormatBytes(chosen_.backup.stored->size_bytes) + " from " + chosen_.destination);
+  return Found(FormatBytes(backup_.stored->size_bytes) + " from " + chosen_.destination);
 }
 
 Result<DrillSteps::Found> DrillSteps::Verify() {
   WARDEN_ASSIGN_OR_RETURN(const snapshot::Verification verified, VerifyAndOpen());
-  if (verified.sha256 != chosen_.backup.sha256) {
+  if (verified.sha256 != backup_.sha256) {
     return Status(Code::kDataLoss, "the SHA-256 of the snapshot differs from the manifest");
   }
-  if (chosen_.backup.revision && *chosen_.backup.revision != *receipt_.revision) {
+  if (backup_.revision && *backup_.revision != *receipt_.revision) {
     return Status(Code::kDataLoss,
                   "the revision of the snapshot is " + std::to_string(*receipt_.revision) +
-                      ", but the manifest has " + std::to_string(*chosen_.backup.revision));
+                      ", but the manifest has " + std::to_string(*backup_.revision));
   }
   const snapshot::MembersEvidence members =
-      snapshot::SettleMembers(chosen_.backup.origin(), inspection_->contents);
+      snapshot::SettleMembers(backup_.origin(), inspection_->contents);
   if (!members.doubt.empty()) {
     receipt_.notes.push_back(
         "a restore of this backup needs --initial-cluster, because its member list may be wrong: " +
@@ -291,7 +290,7 @@ Result<snapshot::Verification> DrillSteps::VerifyAndOpen() {
 // That there is none is told by the step that needs it.
 Status DrillSteps::ChooseProgram() {
   WARDEN_ASSIGN_OR_RETURN(const datadir::Target minimum,
-                          MinimumOf(contents(), chosen_.backup.etcd_version));
+                          MinimumOf(contents(), backup_.etcd_version));
   options_.database.target = minimum;
   program_ = ChooseEtcd(FindEtcdPrograms(request_.drill.etcd, deadline_, minimum), minimum);
   if (!program_.ok()) return {};
@@ -359,7 +358,7 @@ Result<DrillSteps::Found> DrillSteps::Start() {
                              .working_directory = scratch_->path(),
                              .name = options_.name,
                              .peer_url = std::string(kPeerUrl),
-                             .database_bytes = std::max(chosen_.backup.size_bytes, database_bytes_),
+                             .database_bytes = std::max(backup_.size_bytes, database_bytes_),
                              .saves_memory = is_memory_tight_},
                             {deadline_.at, memory_guard_->token()}));
   WARDEN_RETURN_IF_ERROR(etcd_->WaitUntilReady(deadline_));
@@ -432,7 +431,7 @@ Result<DrillSteps::Found> DrillSteps::Probe() {
   command.environment = {"ETCDCTL_API=3",
                          "ETCDCTL_ENDPOINTS=" + endpoint,
                          "WARDEN_DRILL_ENDPOINT=" + endpoint,
-                         "WARDEN_DRILL_BACKUP=" + chosen_.backup.id,
+                         "WARDEN_DRILL_BACKUP=" + backup_.id,
                          "WARDEN_DRILL_CLUSTER=" + request_.cluster,
                          "WARDEN_DRILL_REVISION=" + std::to_string(*receipt_.revision)};
   command.sink = KeepBeginning(probe_output_, kProbeOutputBytes);

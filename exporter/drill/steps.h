@@ -54,7 +54,7 @@ class DrillSteps {
         receipt_(receipt) {}
 
   Result<Found> Run(const Step& step);
-  std::uint64_t backup_bytes() const { return chosen_.backup.size_bytes; }  // 0 until it is chosen
+  std::uint64_t backup_bytes() const { return backup_.size_bytes; }  // 0 until it is chosen
 
   // What etcd and the probe have said, for whoever looks into a failure.
   std::string Evidence() const;
@@ -104,6 +104,7 @@ class DrillSteps {
 
   std::optional<disk::Turn> turn_;
   ChosenBackup chosen_;
+  backup::Manifest backup_;  // of `chosen_`
   std::optional<DrillScratch> scratch_;
   std::unique_ptr<disk::Reservation> space_;
   Files::Path path_;  // of the snapshot

@@ -97,7 +97,7 @@ Result<ChosenVersion> Repository::Choose(const VersionQuery& query) const {
   if (!query.backup.empty()) {
     WARDEN_ASSIGN_OR_RETURN(const auto backup,
                             FindById(backups_, query.backup, "backup", {"backup list"}));
-    time = backup.Expand().data_time();
+    time = backup.data_time();
   }
   const auto version = stored_.At(query.host, time.value_or(WallTime::max()));
   if (!version) {

@@ -29,8 +29,8 @@ Result<std::vector<backup::Hold>> ChangePinsOfCopy(
                   "the current pins of the copy cannot be read, and would be replaced");
   }
 
-  const backup::Manifest before = round.ledger.WithMarks(copy->second).Expand();
-  backup::Manifest after = before;
+  const backup::Brief before = round.ledger.WithMarks(copy->second);
+  backup::Brief after = before;
   if (pin) {
     backup::AddPin(after.holds, *pin);
   } else {

@@ -167,12 +167,15 @@ Status DestinationRecords::CheckReadable() const {
           "exclude meta/ from lifecycle rules, and restore any archived files in it"};
 }
 
-void DestinationRecords::ApplyMarks(backup::Manifest& copy) const {
+template <typename ManifestOrBrief>
+void DestinationRecords::ApplyMarks(ManifestOrBrief& copy) const {
   if (!marks.contains(copy.id)) return;
   Marks now = MarksOf(copy.id, Marks::SharedOf(copy));
   copy.holds = std::move(now.holds);
   copy.quarantined = ToSingleLine(now.quarantined);
 }
+template void DestinationRecords::ApplyMarks(backup::Manifest&) const;
+template void DestinationRecords::ApplyMarks(backup::Brief&) const;
 
 std::string MarksPrefix(const std::string& backup_id) {
   return std::string(kMarksPrefix) + backup_id + ".";

@@ -88,7 +88,8 @@ struct DestinationRecords {
   bool HasUnknownMarks(const std::string& backup_id) const;
   // Returns the warning about unreadable files.
   Status CheckReadable() const;
-  void ApplyMarks(backup::Manifest& copy) const;
+  template <typename ManifestOrBrief>
+  void ApplyMarks(ManifestOrBrief& copy) const;
 };
 
 inline constexpr std::string_view kMetaName = "meta";

@@ -278,7 +278,8 @@ Result<backup::Manifest> PublishFetched(const CopySource& source, backup::Manife
     } else {
       manifest = AsRepaired(*here, manifest.fetched_from, now);
     }
-    WARDEN_RETURN_IF_ERROR(backup::LogMarksChange(files, source.directory, *here, manifest));
+    WARDEN_RETURN_IF_ERROR(backup::LogMarksChange(files, source.directory, backup::Brief::Of(*here),
+                                                  backup::Brief::Of(manifest)));
     WARDEN_RETURN_IF_ERROR(Replace(source, manifest, unpacked, files));
     return manifest;
   }

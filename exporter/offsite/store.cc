@@ -71,10 +71,9 @@ Result<std::vector<backup::Manifest>> DestinationStore::List() const {
   return copies;
 }
 
-Result<std::vector<backup::Manifest>> DestinationStore::ListAbridged() const {
-  WARDEN_ASSIGN_OR_RETURN(backup::Listing listing,
-                          backup::ListAbridged(*files_, directory_, backup::Stored::kCopies));
-  return std::move(listing.backups);
+Result<std::vector<backup::Brief>> DestinationStore::ListBriefs() const {
+  WARDEN_ASSIGN_OR_RETURN(const auto summary, summary_->Read(backup::Freshness::kNames));
+  return summary->backups;
 }
 
 Result<backup::Manifest> DestinationStore::Find(const std::string& id) const {

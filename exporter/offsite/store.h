@@ -50,8 +50,8 @@ class DestinationStore {
 
   // The copies, newest first. A damaged record is left out, and logged by whoever rebuilds.
   Result<std::vector<backup::Manifest>> List() const;
-  // The same, but faster, as backup::ListAbridged.
-  Result<std::vector<backup::Manifest>> ListAbridged() const;
+  // The same, but faster.
+  Result<std::vector<backup::Brief>> ListBriefs() const;
   backup::SummaryCache& summary() const { return *summary_; }
   // kNotFound: the copy is not known, or its record is damaged.
   Result<backup::Manifest> Find(const std::string& id) const;

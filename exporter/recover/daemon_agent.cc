@@ -85,10 +85,9 @@ class DaemonAgent {
     ClusterSurvey survey;
     store_.AddLoss(survey, env_.clock.Now());
     opened.has_loss = survey.loss.has_value();
-    const auto listing = backup::ListAbridged(env_.files, found->backup->directory)
+    const auto summary = backup::ReadSummary(env_.files, found->backup->directory)
                              .IgnoreError("the command that reads the backups reports it");
-    const backup::Manifest* newest = listing ? listing->NewestGood() : nullptr;
-    if (newest != nullptr) opened.last_backup = newest->started;
+    if (summary && (*summary)->newest_good) opened.last_backup = (*summary)->newest_good->started;
     return WriteRecord(opened);
   }
 

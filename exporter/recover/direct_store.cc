@@ -46,10 +46,10 @@ BackupState StateOfBackup(const backup::Manifest& backup) {
 }
 
 Status CheckNewestIsReadable(Files& files, const Files::Path& directory) {
-  WARDEN_ASSIGN_OR_RETURN(const auto listing, IfPresent(backup::ListAbridged(files, directory)));
-  if (!listing) return {};
-  const backup::Manifest* good = listing->NewestGood();
-  for (const auto& each : listing->UnusableAfter(good != nullptr ? *good : backup::Manifest())) {
+  WARDEN_ASSIGN_OR_RETURN(const auto summary, IfPresent(backup::ReadSummary(files, directory)));
+  if (!summary) return {};
+  const auto good = backup::Brief::Of((*summary)->newest_good.value_or(backup::Manifest()));
+  for (const auto& each : (*summary)->UnusableAfter(good)) {
     if (each.is_damaged) return Refusal(fmt::format("backup {} is {}", each.id, each.fault));
   }
   return {};
@@ -107,26 +107,26 @@ bool IsAheadOfAll(const BackupState& state, const std::vector<BackupState>& othe
 
 }  // namespace
 
-std::vector<BackupState> DirectBackupStore::ListHistories(
+Result<std::vector<BackupState>> DirectBackupStore::ListHistories(
     const std::string& destination, recovery_point::ArchivedStates& archive,
-    const std::vector<backup::Manifest>& backups) {
+    const std::vector<backup::Brief>& backups) {
   const archive::ArchiveReader& reader = archive.reader();
   const WallTime now = env_.clock.Now();
-  const backup::Manifest* latest = archive::FindLatestBase(backups, now);
-  std::vector<const backup::Manifest*> bases = {latest};
-  for (const backup::Manifest& each : backups) {
+  const backup::Brief* latest = archive::FindLatestBase(backups, now);
+  std::vector<const backup::Brief*> bases = {latest};
+  for (const backup::Brief& each : backups) {
     if (&each != latest) bases.push_back(&each);
   }
   std::vector<BackupState> found;
   std::set<archive::Era> seen;
   std::map<archive::Era, std::int64_t> reached;  // the revision of each era's last state
-  for (const backup::Manifest* base : bases) {
+  for (const backup::Brief* base : bases) {
     if (base == nullptr || !base->verified() || found.size() == kHistoriesMax) continue;
     const archive::Era era = reader.EraOf(*base);
     // Without an archive, only the revisions show that the cluster was rolled back.
     const bool is_ahead = base->revision > reached[era];
     if (seen.contains(era) && !is_ahead) continue;
-    const backup::Manifest manifest = archive.Complete(*base);
+    WARDEN_ASSIGN_OR_RETURN(const backup::Manifest manifest, archive.LoadManifest(*base));
     const bool ends_early =
         base == latest && archive::AreLaterChangesAbandoned(reader, manifest, now);
     // The cluster was rolled back without the archive noticing, so this backup and the archive are
@@ -177,8 +177,9 @@ Status DirectBackupStore::ListStore(const std::string& destination, bool has_oth
   Status newest;
   if (destination.empty())
     newest = CheckNewestIsReadable(env_.files, options_.cluster.backup->directory);
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, store.archive->Backups());
-  std::vector<BackupState> found = ListHistories(destination, *store.archive, *backups);
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Brief>* backups, store.archive->Backups());
+  WARDEN_ASSIGN_OR_RETURN(std::vector<BackupState> found,
+                          ListHistories(destination, *store.archive, *backups));
   const std::vector<std::string>& complaints = store.archive->complaints();
   if (found.empty() && !complaints.empty()) return Status(Code::kDataLoss, complaints.front());
   if (found.empty() && newest.ok()) survey.unusable_stores.push_back({destination});
@@ -369,7 +370,8 @@ bool DirectBackupStore::Download(const BackupState& state) {
       return {Code::kResourceExhausted, ScratchDirectory().string() + " has too little free space",
               "set TMPDIR to a directory with more space"};
     }
-    WARDEN_ASSIGN_OR_RETURN(const archive::Base base, source.states->OpenBase(source.backup));
+    WARDEN_ASSIGN_OR_RETURN(const archive::Base base,
+                            source.states->OpenBase(backup::Brief::Of(source.backup)));
     source.file = source.states->DirectoryOf(base) / base.manifest.file;
     source.is_downloaded = true;
     return {};

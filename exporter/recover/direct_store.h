@@ -59,9 +59,9 @@ class DirectBackupStore final : public BackupStore {
   Status ForEachRecord(const Source& source,
                        const std::function<void(const mvcc::Record&)>& visit) const;
   Status ListStore(const std::string& destination, bool has_other_place, ClusterSurvey& survey);
-  std::vector<BackupState> ListHistories(const std::string& destination,
-                                         recovery_point::ArchivedStates& archive,
-                                         const std::vector<backup::Manifest>& backups);
+  Result<std::vector<BackupState>> ListHistories(const std::string& destination,
+                                                 recovery_point::ArchivedStates& archive,
+                                                 const std::vector<backup::Brief>& backups);
 
   const Options& options_;
   const Env& env_;

@@ -16,10 +16,10 @@
 namespace warden::recovery_point {
 namespace {
 
-void AddLoneBackups(const archive::ArchiveReader& reader,
-                    const std::vector<backup::Manifest>& backups, archive::Coverage& coverage) {
+void AddLoneBackups(const archive::ArchiveReader& reader, const std::vector<backup::Brief>& backups,
+                    archive::Coverage& coverage) {
   std::vector<archive::Range>& ranges = coverage.ranges;
-  for (const backup::Manifest& backup : backups) {
+  for (const backup::Brief& backup : backups) {
     if (!backup.verified() || !backup.revision) continue;
     const archive::Era era = reader.EraOf(backup);
     const bool is_within = std::ranges::any_of(ranges, [&](const archive::Range& range) {
@@ -43,7 +43,7 @@ void AddLoneBackups(const archive::ArchiveReader& reader,
 Result<archive::Inspection> InspectLocalArchive(ArchivedStates& states,
                                                 const config::ClusterConfig& cluster,
                                                 const Env& env) {
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, states.Backups());
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Brief>* backups, states.Backups());
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys,
                           DigestKeys::Read(cluster.backup->manifest_key_file));
   archive::Inspection inspection =
@@ -55,16 +55,17 @@ Result<archive::Inspection> InspectLocalArchive(ArchivedStates& states,
 
 // A backup follows each key rotation, so the copies in a range list all of its recipients.
 std::vector<std::string> ListRecipients(const archive::Range& range, const ArchivedStates& states,
-                                        const std::vector<backup::Manifest>& copies) {
+                                        const std::vector<backup::Brief>& copies) {
   std::set<std::string> keys;
-  for (const backup::Manifest& copy : copies) {
+  for (const backup::Brief& copy : copies) {
     const bool is_within = !range.chain.empty() && states.reader().EraOf(copy) == range.era &&
                            copy.revision >= range.first_revision &&
                            copy.revision <= range.last_revision;
-    if (!copy.stored || copy.stored->encryption == "none" || (!is_within && copy.id != range.base))
-      continue;
-    const std::vector<std::string> own = states.Complete(copy).stored->recipients;
-    if (!own.empty()) keys.insert(Join(own, " or "));
+    if (!copy.is_encrypted || (!is_within && copy.id != range.base)) continue;
+    const auto manifest = states.LoadManifest(copy).IgnoreError("its recipients stay unknown");
+    if (manifest && !manifest->stored->recipients.empty()) {
+      keys.insert(Join(manifest->stored->recipients, " or "));
+    }
   }
   return {keys.begin(), keys.end()};
 }
@@ -84,7 +85,7 @@ Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster, Store
       offsite::CheckIsMounted(*FindDestination(*cluster.backup, destination), known, env.files));
   WARDEN_ASSIGN_OR_RETURN(const auto states,
                           ArchivedStates::OpenOnly(cluster, destination, fetch, env));
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* copies, states->Backups());
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Brief>* copies, states->Backups());
   const archive::ArchiveReader& reader = states->reader();
   const std::string not_used = "not used at " + destination + ": ";
   for (const std::string& complaint : states->complaints()) {

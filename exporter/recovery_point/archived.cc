@@ -23,7 +23,7 @@ namespace {
 
 // Opens a plain or compressed backup. Temporary files stay readable for as long as the base is
 // open.
-Result<archive::Base> OpenListedBase(const ArchiveAccess& access, const backup::Manifest& listed,
+Result<archive::Base> OpenListedBase(const ArchiveAccess& access, const backup::Brief& listed,
                                      const DigestKeys& keys, const Env& env) {
   const config::BackupConfig& config = *access.cluster.backup;
   Result<archive::Base> base =
@@ -154,7 +154,7 @@ auto ArchivedStates::WithFolders(const Attempt& attempt) -> decltype(attempt()) 
   }
 }
 
-Status ArchivedStates::AddCopies(std::vector<backup::Manifest>& all) {
+Status ArchivedStates::AddCopies(std::vector<backup::Brief>& all) {
   WARDEN_RETURN_IF_ERROR(env_.files.MakeDirectories(target_.directory));
   metrics::Instruments instruments;
   WARDEN_ASSIGN_OR_RETURN(offsite::Rebuilt rebuilt,
@@ -171,9 +171,9 @@ Status ArchivedStates::AddCopies(std::vector<backup::Manifest>& all) {
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr copies,
                           copies_->summary().Read(backup::Freshness::kNames));
   all.reserve(all.size() + copies->backups.size());  // `local` points into `all`
-  std::unordered_map<std::string_view, backup::Manifest*> local;
-  for (backup::Manifest& backup : all) local[backup.id] = &backup;
-  std::vector<std::pair<backup::Manifest*, const backup::Brief*>> replaced;
+  std::unordered_map<std::string_view, backup::Brief*> local;
+  for (backup::Brief& backup : all) local[backup.id] = &backup;
+  std::vector<std::pair<backup::Brief*, const backup::Brief*>> replaced;
   for (const backup::Brief& copy : copies->backups) {
     const auto own = local.find(copy.id);
     if (foreign_clusters_.contains(copy.cluster_id)) continue;
@@ -181,43 +181,41 @@ Status ArchivedStates::AddCopies(std::vector<backup::Manifest>& all) {
       branch_copies_.push_back(copy.id);
       continue;
     }
-    if (own == local.end()) records_.ApplyMarks(all.emplace_back(copy.Expand()));
+    if (own == local.end()) records_.ApplyMarks(all.emplace_back(copy));
     if (own == local.end()) continue;
     // The copy of a backup that a drill has found damaged may be good.
     if (own->second->failed_drill()) replaced.emplace_back(own->second, &copy);
   }
-  for (const auto& [backup, copy] : replaced) *backup = copy->Expand();
-  std::ranges::stable_sort(all, std::greater(), &backup::Manifest::created);
+  for (const auto& [backup, copy] : replaced) *backup = *copy;
+  std::ranges::stable_sort(all, std::greater(), &backup::Brief::created);
   return {};
 }
 
-Result<const std::vector<backup::Manifest>*> ArchivedStates::Backups() {
+Result<const std::vector<backup::Brief>*> ArchivedStates::Backups() {
   if (backups_) return &*backups_;
-  std::vector<backup::Manifest> all;
+  std::vector<backup::Brief> all;
   if (access_.reads_backup_dir) {
     WARDEN_ASSIGN_OR_RETURN(const auto local, IfPresent(summary_->Read(backup::Freshness::kNames)));
-    if (local) all = (*local)->Expand(CountsAsLocal);
+    if (local) all = (*local)->Select(CountsAsLocal);
   }
   if (destination_ != nullptr) WARDEN_RETURN_IF_ERROR(AddCopies(all));
   const WallTime now = env_.clock.Now();
-  const backup::Manifest* latest = archive::FindLatestBase(all, now);
+  const backup::Brief* latest = archive::FindLatestBase(all, now);
   const bool is_uncertain = latest == nullptr || latest->IsFromFuture(now) || !complaints_.empty();
   if (!is_partial_ || !is_uncertain) return &backups_.emplace(std::move(all));
   access_.search.reset();
   return Backups();
 }
 
-backup::Manifest ArchivedStates::Complete(const backup::Manifest& backup) const {
-  const Files::Path& directory = backup.stored && copies_ ? copies_->directory() : backup_dir_;
-  return backup::Complete(env_.files, directory, backup)
-      .IgnoreError("OpenBase reports it if the backup is used")
-      .value_or(backup);
+Result<backup::Manifest> ArchivedStates::LoadManifest(const backup::Brief& backup) const {
+  if (backup.is_copy() && copies_) return copies_->Find(backup.id);
+  return backup::LoadManifest(env_.files, backup_dir_, backup);
 }
 
-Result<archive::Base> ArchivedStates::OpenBase(const backup::Manifest& backup) {
+Result<archive::Base> ArchivedStates::OpenBase(const backup::Brief& backup) {
   if (access_.known_base && access_.known_base->manifest.id == backup.id)
     return *access_.known_base;
-  if (!backup.stored) {
+  if (!backup.is_copy()) {
     Result<archive::Base> local = OpenListedBase(access_, backup, keys_, env_);
     const Code code = local.status().code();
     const bool may_fetch = code == Code::kDataLoss || code == Code::kUnauthenticated;
@@ -227,7 +225,7 @@ Result<archive::Base> ArchivedStates::OpenBase(const backup::Manifest& backup) {
   return known != fetched_.end() ? known->second : FetchBase(backup);
 }
 
-Result<archive::Base> ArchivedStates::FetchBase(const backup::Manifest& backup) {
+Result<archive::Base> ArchivedStates::FetchBase(const backup::Brief& backup) {
   Files& files = env_.files;
   metrics::Instruments instruments;
   Result<backup::Manifest> fetched =
@@ -244,8 +242,8 @@ Result<archive::Base> ArchivedStates::FetchBase(const backup::Manifest& backup) 
   }
   env_.progress.Note("fetched backup " + backup.id + " from " + destination_->name);
   WARDEN_ASSIGN_OR_RETURN(archive::Base base,
-                          archive::OpenBase(files, target_.directory, *fetched, keys_, env_.stop,
-                                            access_.fetch.verified.get()));
+                          archive::OpenBase(files, target_.directory, backup::Brief::Of(*fetched),
+                                            keys_, env_.stop, access_.fetch.verified.get()));
   return fetched_[backup.id] = std::move(base);
 }
 
@@ -267,14 +265,17 @@ bool ArchivedStates::NeedsAllCopies(const archive::Moment& moment,
 
 Result<archive::FoundMoment> ArchivedStates::Find(
     const archive::Moment& moment, const std::vector<archive::KnownState>& elsewhere) {
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, Backups());
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Brief>* backups, Backups());
+  const auto load = [this](const backup::Brief& backup) {
+    return LoadManifest(backup).IgnoreError("OpenBase reports it if the backup is used");
+  };
   Result<archive::FoundMoment> found = WithFolders([&] {
     return archive::FindMoment({.archive = *reader_,
                                 .backups = *backups,
                                 .open = std::bind_front(&ArchivedStates::OpenBase, this),
                                 .now = env_.clock.Now(),
                                 .stop = env_.stop,
-                                .complete = std::bind_front(&ArchivedStates::Complete, this),
+                                .load = load,
                                 .elsewhere = elsewhere},
                                moment);
   });

@@ -59,15 +59,13 @@ class ArchivedStates {
   bool empty() const { return reader_->listing().chains.empty(); }
   // Why copies at the destination were not used.
   const std::vector<std::string>& complaints() const { return complaints_; }
-  // Lists the local and remote backups, newest first. Most manifests are abridged. Only the first
-  // call contacts the destination. Find invalidates the result.
-  Result<const std::vector<backup::Manifest>*> Backups();
-
-  // The whole manifest for an abridged one, if it can be read.
-  backup::Manifest Complete(const backup::Manifest& backup) const;
+  // Lists the local and remote backups, newest first. Only the first call contacts the destination.
+  // Find invalidates the result.
+  Result<const std::vector<backup::Brief>*> Backups();
+  Result<backup::Manifest> LoadManifest(const backup::Brief& backup) const;
 
   // Like archive::OpenBase, but fetches the backup if the local file is missing or damaged.
-  Result<archive::Base> OpenBase(const backup::Manifest& backup);
+  Result<archive::Base> OpenBase(const backup::Brief& backup);
   // The directory that has the file of a base that was opened.
   Files::Path DirectoryOf(const archive::Base& base) const;
   // Calls archive::FindMoment with these backups and this archive.
@@ -99,11 +97,11 @@ class ArchivedStates {
   // Repeats `attempt` until it has needed no further folder of the destination.
   template <typename Attempt>
   auto WithFolders(const Attempt& attempt) -> decltype(attempt());
-  Status AddCopies(std::vector<backup::Manifest>& all);
+  Status AddCopies(std::vector<backup::Brief>& all);
   // Whether the copies whose manifests were not read could give a better result.
   bool NeedsAllCopies(const archive::Moment& moment,
                       const Result<archive::FoundMoment>& found) const;
-  Result<archive::Base> FetchBase(const backup::Manifest& backup);
+  Result<archive::Base> FetchBase(const backup::Brief& backup);
 
   std::unique_ptr<TemporaryDirectory> scratch_;  // set only by OpenOnly
   ArchiveAccess access_;
@@ -117,7 +115,7 @@ class ArchivedStates {
   offsite::ClusterIds foreign_clusters_;
   std::unique_ptr<archive::RemoteArchive> remote_;
   std::optional<archive::ArchiveReader> reader_;
-  std::optional<std::vector<backup::Manifest>> backups_;
+  std::optional<std::vector<backup::Brief>> backups_;
   std::vector<std::string> complaints_;
   std::vector<std::string> branch_copies_;  // IDs of copies that may come from a clone
   std::map<std::string, archive::Base> fetched_;

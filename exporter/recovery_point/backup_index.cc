@@ -55,9 +55,9 @@ BackupIndex::BackupIndex(const config::BackupConfig& config, Files& files)
                    .value_or(backup::Lineage())) {
   const auto cache = backup::SummaryCache::Of(files, config.directory);
   if (const auto summary = cache->Read(backup::Freshness::kNames); summary.ok()) {
-    local_ = (*summary)->Expand(CountsAsLocal);
+    local_ = (*summary)->Select(CountsAsLocal);
   }
-  for (const backup::Manifest& each : local_) local_ids_.insert(each.id);
+  for (const backup::Brief& each : local_) local_ids_.insert(each.id);
 
   for (const config::DestinationConfig& destination : config.destinations) {
     const offsite::DestinationStore store(files, config.directory, destination.name);
@@ -67,18 +67,18 @@ BackupIndex::BackupIndex(const config::BackupConfig& config, Files& files)
     const Result<offsite::Claims> claims = store.ReadClaims();
     for (const backup::Brief& brief : (*index)->backups) {
       if (ledger.lost.contains(brief.id)) continue;
-      AddCopy(ledger.WithMarks(brief).Expand(), destination, claims.ok() && claims->Has(brief.id));
+      AddCopy(ledger.WithMarks(brief), destination, claims.ok() && claims->Has(brief.id));
     }
   }
   SortCopies();
 }
 
-void BackupIndex::AddCopy(backup::Manifest copy, const config::DestinationConfig& destination,
-                      bool is_own) {
+void BackupIndex::AddCopy(backup::Brief copy, const config::DestinationConfig& destination,
+                          bool is_own) {
   const bool is_offsite_only =
       !local_ids_.contains(copy.id) && copy.verified() &&
       (local_.empty() || lineage_.AreRelated(local_.front().cluster_id, copy.cluster_id));
-  copies_.push_back({.manifest = std::move(copy),
+  copies_.push_back({.backup = std::move(copy),
                      .destination = &destination,
                      .is_same_history = is_own,
                      .is_offsite_only = is_offsite_only});
@@ -86,7 +86,7 @@ void BackupIndex::AddCopy(backup::Manifest copy, const config::DestinationConfig
 
 void BackupIndex::SortCopies() {
   std::ranges::stable_sort(copies_, std::greater(),
-                           [](const Copy& copy) { return copy.manifest.created; });
+                           [](const Copy& copy) { return copy.backup.created; });
 }
 
 void BackupIndex::AddReplicas(const config::ClusterConfig& cluster, const Env& env) {
@@ -100,11 +100,12 @@ void BackupIndex::AddReplicas(const config::ClusterConfig& cluster, const Env& e
     for (const auto& [id, manifest] : round->uncached) {
       backup::Manifest copy = manifest;
       round->destination.records().ApplyMarks(copy);
-      AddCopy(std::move(copy), destination, false);
+      AddCopy(backup::Brief::Of(copy), destination, false);
+      copies_.back().uncached = std::move(copy);
     }
     const offsite::Sharing sharing(*round);
     for (Copy& copy : copies_) {
-      if (copy.destination == &destination && sharing.IsFromReplica(copy.manifest.id)) {
+      if (copy.destination == &destination && sharing.IsFromReplica(copy.backup.id)) {
         copy.is_same_history = true;
       }
     }
@@ -112,12 +113,12 @@ void BackupIndex::AddReplicas(const config::ClusterConfig& cluster, const Env& e
   SortCopies();
 }
 
-std::vector<backup::Manifest> BackupIndex::ListOffsiteOnly() const {
-  std::vector<backup::Manifest> backups;
+std::vector<backup::Brief> BackupIndex::ListOffsiteOnly() const {
+  std::vector<backup::Brief> backups;
   std::set<std::string> seen;
   for (const Copy& copy : copies_) {
-    if (copy.is_offsite_only && seen.insert(copy.manifest.id).second) {
-      backups.push_back(copy.manifest);
+    if (copy.is_offsite_only && seen.insert(copy.backup.id).second) {
+      backups.push_back(copy.backup);
     }
   }
   return backups;
@@ -127,7 +128,7 @@ std::vector<archive::KnownState> BackupIndex::ListOffsiteStates(
     const std::set<std::string>& except) const {
   std::vector<archive::KnownState> states;
   for (const Copy& copy : copies_) {
-    const backup::Manifest& backup = copy.manifest;
+    const backup::Brief& backup = copy.backup;
     if (!copy.is_offsite_only || except.contains(copy.destination->name)) continue;
     if (!archive::IsOriginalBackup(backup)) continue;
     states.push_back({.revision = *backup.revision, .time = backup.created, .copy = backup.id});
@@ -141,8 +142,8 @@ Destinations BackupIndex::DestinationsFor(const std::string& name) const {
     if (std::ranges::count(ordered, destination) == 0) ordered.push_back(destination);
   };
   for (const Copy& copy : copies_) {
-    const std::string& id = copy.manifest.id;
-    if (name == kLatest ? copy.manifest.verified() : *backup::CompleteId(name, {id}) == id) {
+    const std::string& id = copy.backup.id;
+    if (name == kLatest ? copy.backup.verified() : *backup::CompleteId(name, {id}) == id) {
       add(copy.destination);
     }
   }
@@ -150,10 +151,10 @@ Destinations BackupIndex::DestinationsFor(const std::string& name) const {
   return ordered;
 }
 
-const backup::Manifest* BackupIndex::FindLatestOffsite(WallTime now) const {
-  const backup::Manifest* local = backup::FindLatest(local_, now);
+const backup::Brief* BackupIndex::FindLatestOffsite(WallTime now) const {
+  const backup::Brief* local = backup::FindLatest(local_, now);
   for (const Copy& copy : copies_) {
-    const backup::Manifest& backup = copy.manifest;
+    const backup::Brief& backup = copy.backup;
     if (local != nullptr && backup.created <= local->created) break;
     if (!copy.is_offsite_only || backup.IsFromFuture(now)) continue;
     if (local == nullptr) return &backup;
@@ -164,27 +165,27 @@ const backup::Manifest* BackupIndex::FindLatestOffsite(WallTime now) const {
             .IgnoreError("an unreadable manifest is damaged")
             .value_or(true) &&
         !backup::IsOffloaded(files_, config_.directory, backup.id);
-    if (!copy.is_same_history || is_damaged_locally || backup.is_assembled()) continue;
+    if (!copy.is_same_history || is_damaged_locally || backup.is_assembled) continue;
     return &backup;
   }
   return nullptr;
 }
 
-const backup::Manifest* BackupIndex::FindNewerForeign(WallTime now) const {
-  const backup::Manifest* local = backup::FindLatest(local_, now);
+const backup::Brief* BackupIndex::FindNewerForeign(WallTime now) const {
+  const backup::Brief* local = backup::FindLatest(local_, now);
   for (const Copy& copy : copies_) {
-    const backup::Manifest& backup = copy.manifest;
+    const backup::Brief& backup = copy.backup;
     if (local == nullptr || backup.created <= local->created) break;
     const bool is_candidate =
-        copy.is_offsite_only && !backup.IsFromFuture(now) && !backup.is_assembled();
+        copy.is_offsite_only && !backup.IsFromFuture(now) && !backup.is_assembled;
     if (is_candidate) return copy.is_same_history ? nullptr : &backup;
   }
   return nullptr;
 }
 
-const backup::Manifest* BackupIndex::FindNearestLocal(const std::string& id) const {
-  const backup::Manifest* nearest = nullptr;
-  for (const backup::Manifest& backup : local_) {
+const backup::Brief* BackupIndex::FindNearestLocal(const std::string& id) const {
+  const backup::Brief* nearest = nullptr;
+  for (const backup::Brief& backup : local_) {
     if (!archive::CanBeBase(backup)) continue;
     nearest = &backup;
     if (backup.id < id) break;
@@ -193,25 +194,24 @@ const backup::Manifest* BackupIndex::FindNearestLocal(const std::string& id) con
 }
 
 Result<backup::Manifest> BackupIndex::Find(const std::string& name, const Env& env) const {
-  const backup::Manifest* latest = name == kLatest ? FindLatestOffsite(env.clock.Now()) : nullptr;
+  const backup::Brief* latest = name == kLatest ? FindLatestOffsite(env.clock.Now()) : nullptr;
   const std::string wanted = latest == nullptr ? name : latest->id;
   Result<backup::Manifest> local = FindBackupAndWarn(config_.directory, wanted, env);
   if (local.status().code() != Code::kNotFound) return local;
 
   std::set<std::string> ids;
-  for (const Copy& copy : copies_) ids.insert(copy.manifest.id);
+  for (const Copy& copy : copies_) ids.insert(copy.backup.id);
   WARDEN_ASSIGN_OR_RETURN(const std::string id,
                           backup::CompleteId(wanted, {ids.begin(), ids.end()}));
   for (const Copy& copy : copies_) {
-    if (copy.manifest.id != id) continue;
+    if (copy.backup.id != id) continue;
     const offsite::DestinationStore store(files_, config_.directory, copy.destination->name);
-    WARDEN_ASSIGN_OR_RETURN(backup::Manifest whole, copy.manifest.is_abridged
-                                                        ? store.Find(id)
-                                                        : Result<backup::Manifest>(copy.manifest));
+    WARDEN_ASSIGN_OR_RETURN(backup::Manifest whole,
+                            copy.uncached ? *copy.uncached : store.Find(id));
     // The manifest of a copy never changes, so the index has today's pins and quarantine.
-    whole.holds = copy.manifest.holds;
-    whole.quarantined = copy.manifest.quarantined;
-    whole.quarantine_cause = copy.manifest.quarantine_cause;
+    whole.holds = copy.backup.holds;
+    whole.quarantined = copy.backup.quarantined;
+    whole.quarantine_cause = copy.backup.quarantine_cause;
     whole.local.form = backup::LocalForm::kOffloaded;
     return whole;
   }

@@ -5,6 +5,7 @@
 // (search.h) also asks the destinations themselves.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -25,7 +26,7 @@ inline bool CountsAsLocal(const backup::Brief& backup) {
   return backup.local.form != backup::LocalForm::kOffloaded || !backup.verified();
 }
 
-// Manifests are abridged, and lists start with the newest. `config` and `files` must outlive it.
+// Lists start with the newest. `config` and `files` must outlive it.
 class BackupIndex {
  public:
   // An unreadable location counts as empty. Whoever opens a backup there gets the error.
@@ -36,7 +37,7 @@ class BackupIndex {
   void AddReplicas(const config::ClusterConfig& cluster, const Env& env);
 
   // The restorable copies of the backups that have no local file.
-  std::vector<backup::Manifest> ListOffsiteOnly() const;
+  std::vector<backup::Brief> ListOffsiteOnly() const;
   // Like ListOffsiteOnly, but returns states, and skips the destinations in `except`.
   std::vector<archive::KnownState> ListOffsiteStates(const std::set<std::string>& except) const;
 
@@ -44,11 +45,11 @@ class BackupIndex {
   // of one, or "latest".
   Destinations DestinationsFor(const std::string& name) const;
   // The off-site backup that "latest" means, or nullptr if it means a local one.
-  const backup::Manifest* FindLatestOffsite(WallTime now) const;
+  const backup::Brief* FindLatestOffsite(WallTime now) const;
   // A copy that is newer than "latest", but may come from a clone. Can be null.
-  const backup::Manifest* FindNewerForeign(WallTime now) const;
+  const backup::Brief* FindNewerForeign(WallTime now) const;
   // The last backup with a local file before this ID, or else the first one after it. Can be null.
-  const backup::Manifest* FindNearestLocal(const std::string& id) const;
+  const backup::Brief* FindNearestLocal(const std::string& id) const;
 
   // Like FindBackupAndWarn, but also finds a backup that only a destination has. It then returns
   // the copy's manifest, in the form kOffloaded.
@@ -56,19 +57,20 @@ class BackupIndex {
 
  private:
   struct Copy {
-    backup::Manifest manifest;
+    backup::Brief backup;
+    std::optional<backup::Manifest> uncached = {};  // if the local index lacks it
     const config::DestinationConfig* destination = nullptr;
     bool is_same_history = false;  // it is claimed by this host, or comes from a replica
     bool is_offsite_only = false;  // and restorable
   };
 
-  void AddCopy(backup::Manifest copy, const config::DestinationConfig& destination, bool is_own);
+  void AddCopy(backup::Brief copy, const config::DestinationConfig& destination, bool is_own);
   void SortCopies();
 
   const config::BackupConfig& config_;
   Files& files_;
   backup::Lineage lineage_;
-  std::vector<backup::Manifest> local_;
+  std::vector<backup::Brief> local_;
   std::set<std::string> local_ids_;
   std::vector<Copy> copies_;
 };

@@ -109,8 +109,8 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
     return false;
   }
   ArchivedStates& states = **opened;
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, states.Backups());
-  const backup::Manifest* latest = archive::FindLatestBase(*backups, env.clock.Now());
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Brief>* backups, states.Backups());
+  const backup::Brief* latest = archive::FindLatestBase(*backups, env.clock.Now());
   if (latest == nullptr) return false;
   found.seen = states.Marks();
   if (!states.complaints().empty() && !request.target.given()) {
@@ -161,7 +161,7 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
 Status ResolveTime(const Request& request, ArchivedStates& states, Location& found) {
   const backup::Manifest& backup = *found.manifest;
   WARDEN_ASSIGN_OR_RETURN(const archive::Moment wanted, request.target.Parse());
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, states.Backups());
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Brief>* backups, states.Backups());
   const auto at = archive::FindRevisionAt(states.reader(), *backups, *wanted.time);
   if (!at.ok()) return at.error().code() == Code::kNotFound ? Status() : at.error();
   if (at->era != states.reader().EraOf(backup) || at->revision > *backup.revision) {
@@ -218,11 +218,12 @@ Status RelateToArchive(const Request& request, const Env& env, Location& found) 
   if (request.target.by_time()) return ResolveTime(request, states, found);
   if (request.target.given()) return {};
   if (request.prefers_backup) {
+    const backup::Brief listed = backup::Brief::Of(backup);
     // A backup in the scratch directory has just been authenticated, and needs no second download.
     AddNewerValues(states,
                    found.scratch
-                       ? archive::OpenBase(env.files, found.scratch->path(), backup, {}, env.stop)
-                       : states.OpenBase(backup),
+                       ? archive::OpenBase(env.files, found.scratch->path(), listed, {}, env.stop)
+                       : states.OpenBase(listed),
                    found);
     return {};
   }

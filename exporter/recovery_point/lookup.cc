@@ -78,10 +78,10 @@ Result<ActAsOwner> EnterCatalogue(Files& files, const Files::Path& directory) {
   return acting;
 }
 
-const backup::Manifest* SelectBackup(const std::vector<backup::Manifest>& backups,
-                                     std::string_view name, WallTime now, int level_min) {
+const backup::Brief* SelectBackup(const std::vector<backup::Brief>& backups, std::string_view name,
+                                  WallTime now, int level_min) {
   if (name == kLatest) return backup::FindLatest(backups, now, level_min);
-  const auto found = std::ranges::find(backups, name, &backup::Manifest::id);
+  const auto found = std::ranges::find(backups, name, &backup::Brief::id);
   return found == backups.end() ? nullptr : &*found;
 }
 
@@ -89,9 +89,10 @@ Result<backup::Manifest> FindBackup(Files& files, const Files::Path& directory,
                                     const std::string& name, WallTime now) {
   WARDEN_RETURN_IF_ERROR(CheckNamesBackup(name));
   if (name == kLatest) {
-    WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing, backup::ListAbridged(files, directory));
-    if (const backup::Manifest* latest = SelectBackup(listing.backups, name, now)) {
-      return backup::Complete(files, directory, *latest);
+    WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr summary,
+                            backup::ReadSummary(files, directory));
+    if (const backup::Brief* latest = SelectBackup(summary->backups, name, now)) {
+      return backup::LoadManifest(files, directory, *latest);
     }
     return Status(Code::kNotFound,
                   directory.string() + ": the backup directory has no verified backup",
@@ -125,13 +126,12 @@ Result<backup::Manifest> FindBackupAndWarn(const Files::Path& directory, const s
                                            const Env& env) {
   Result<backup::Manifest> found = FindBackup(env.files, directory, name, env.clock.Now());
   if (!found.ok() || name != kLatest) return found;
-  const Result<backup::Listing> listing = backup::ListAbridged(env.files, directory);
-  if (!listing.ok()) return listing.error();
-  for (const backup::Unusable& each : listing->UnusableAfter(*found)) {
+  WARDEN_ASSIGN_OR_RETURN(const auto summary, backup::ReadSummary(env.files, directory));
+  for (const backup::Unusable& each : summary->UnusableAfter(backup::Brief::Of(*found))) {
     env.progress.Note("warning: backup " + each.id + " is newer, but " + each.fault);
   }
-  const backup::Manifest* newest = listing->NewestGood();
-  if (newest != nullptr && newest->created > found->created) {
+  const std::optional<backup::Manifest>& newest = summary->newest_good;
+  if (newest && newest->created > found->created) {
     env.progress.Note("warning: \"latest\" is backup " + found->id + ", because backup " +
                       newest->id + " is dated in the future (" + FormatTime(newest->created) +
                       "); check this host's clock, or specify a backup ID");
@@ -219,17 +219,14 @@ Status CompareWithLocalRecords(Files& files, const Files::Path& directory,
 Result<std::string> FindLatestCopy(Files& files, const Files::Path& directory,
                                    const std::string& destination, WallTime now) {
   const offsite::DestinationStore store(files, directory, destination);
-  WARDEN_ASSIGN_OR_RETURN(std::vector<backup::Manifest> copies, store.ListAbridged());
+  WARDEN_ASSIGN_OR_RETURN(std::vector<backup::Brief> copies, store.ListBriefs());
   const offsite::Ledger ledger = store.ReadLedger();
-  for (backup::Manifest& copy : copies) {
-    if (const auto found = ledger.marks.find(copy.id); found != ledger.marks.end())
-      copy.quarantined = found->second.quarantined;
-  }
+  for (backup::Brief& copy : copies) copy = ledger.WithMarks(std::move(copy));
   if (copies.empty()) {
     return Status(Code::kNotFound, "destination " + destination + " has no known copy",
                   offsite::AdviseRebuild(destination));
   }
-  const backup::Manifest* latest = SelectBackup(copies, kLatest, now);
+  const backup::Brief* latest = SelectBackup(copies, kLatest, now);
   if (latest != nullptr) return latest->id;
   return Status(Code::kNotFound,
                 "every known copy at destination " + destination + " is in quarantine",

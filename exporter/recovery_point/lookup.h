@@ -29,8 +29,8 @@ Result<ActAsOwner> EnterCatalogue(Files& files, const Files::Path& directory);
 
 // Returns the backup with that id, or nullptr. For "latest", applies backup::FindLatest to the
 // backups that were verified to `level_min`. `backups` must begin with the newest.
-const backup::Manifest* SelectBackup(const std::vector<backup::Manifest>& backups,
-                                     std::string_view name, WallTime now, int level_min = 0);
+const backup::Brief* SelectBackup(const std::vector<backup::Brief>& backups, std::string_view name,
+                                  WallTime now, int level_min = 0);
 
 // Reads the manifest of the backup with that id, or of "latest". kDataLoss: the manifest is
 // damaged.

@@ -25,13 +25,13 @@ bool RanConcurrently(std::uint64_t one, std::uint64_t other,
   });
 }
 
-mvcc::Lifetime LifetimeOf(std::uint64_t id, const std::vector<backup::Manifest>& copies,
+mvcc::Lifetime LifetimeOf(std::uint64_t id, const std::vector<backup::Brief>& copies,
                           const std::vector<archive::Chain>& chains) {
   mvcc::Lifetime lifetime;
   for (const archive::Chain& chain : chains) {
     if (chain.cluster_id == id) lifetime.Add(chain.lifetime());
   }
-  for (const backup::Manifest& copy : copies) {
+  for (const backup::Brief& copy : copies) {
     if (copy.cluster_id == id) lifetime.Add({copy.data_time(), copy.data_time()});
   }
   return lifetime;
@@ -40,7 +40,7 @@ mvcc::Lifetime LifetimeOf(std::uint64_t id, const std::vector<backup::Manifest>&
 }  // namespace
 
 Findings ListOtherClusterRisks(std::uint64_t chosen, const offsite::DestinationRecords& records,
-                               const std::vector<backup::Manifest>& copies,
+                               const std::vector<backup::Brief>& copies,
                                const std::vector<archive::Chain>& chains) {
   offsite::ClusterIds relatives = {chosen};
   std::map<std::uint64_t, std::string> others;  // with the id of the newest backup
@@ -48,8 +48,8 @@ Findings ListOtherClusterRisks(std::uint64_t chosen, const offsite::DestinationR
     if (cluster.contains(chosen)) relatives = cluster;
     for (const std::uint64_t id : cluster) others.try_emplace(id);
   }
-  for (const backup::Manifest& copy : copies) {
-    if (copy.stored) others[copy.cluster_id] = std::max(others[copy.cluster_id], copy.id);
+  for (const backup::Brief& copy : copies) {
+    if (copy.is_copy()) others[copy.cluster_id] = std::max(others[copy.cluster_id], copy.id);
   }
   Findings risks;
   for (const auto& [id, newest] : others) {
@@ -75,7 +75,7 @@ Findings ListOtherClusterRisks(std::uint64_t chosen, const offsite::DestinationR
 
 std::vector<std::uint64_t> ListSuccessors(std::uint64_t cluster_id, WallTime end,
                                           const offsite::DestinationRecords& records,
-                                          const std::vector<backup::Manifest>& copies,
+                                          const std::vector<backup::Brief>& copies,
                                           const std::vector<archive::Chain>& chains) {
   std::vector<std::uint64_t> successors;
   for (const std::uint64_t id : offsite::ListLaterIds(records, cluster_id)) {
@@ -86,9 +86,7 @@ std::vector<std::uint64_t> ListSuccessors(std::uint64_t cluster_id, WallTime end
 }
 
 bool MayBeOfBranch(const archive::ArchiveReader& archive, const backup::Brief& copy) {
-  const auto may_have = [&](const archive::CloneBranch& each) {
-    return each.MayHave(copy.Expand());
-  };
+  const auto may_have = [&](const archive::CloneBranch& each) { return each.MayHave(copy); };
   return std::ranges::any_of(archive.branches(), may_have) &&
          std::ranges::count(archive.listing().chains, copy.id, &archive::Chain::proven_by) == 0;
 }

@@ -269,14 +269,14 @@ Status Location::WithRemedy(const Status& fault) const {
 
 Result<backup::Timeline> Location::LoadTimeline(std::uint64_t cluster_id, const Env& env) const {
   WARDEN_ASSIGN_OR_RETURN(const ActAsOwner owner, ActAsOwner::Of(backup_dir));
-  WARDEN_ASSIGN_OR_RETURN(auto local, IfPresent(backup::ListAbridged(env.files, backup_dir)));
-  backup::Listing listing = std::move(local).value_or(backup::Listing());
-  std::ranges::copy(copies, std::back_inserter(listing.backups));
-  std::ranges::stable_sort(listing.backups, std::greater(), &backup::Manifest::created);
+  WARDEN_ASSIGN_OR_RETURN(const auto local, IfPresent(backup::ReadSummary(env.files, backup_dir)));
+  std::vector<backup::Brief> backups = local ? (*local)->backups : std::vector<backup::Brief>();
+  std::ranges::copy(copies, std::back_inserter(backups));
+  std::ranges::stable_sort(backups, std::greater(), &backup::Brief::created);
   const auto marks = backup::LoadRevisionMarks(env.files, backup_dir)
                          .IgnoreError("later times stay unknown")
                          .value_or(std::vector<backup::RevisionMark>());
-  return backup::TimelineOf(listing, marks, cluster_id, env.clock.Now());
+  return backup::TimelineOf(backups, marks, cluster_id, env.clock.Now());
 }
 
 Result<std::int64_t> RecoveryPoint::FindRevision(const Env& env,

@@ -76,7 +76,7 @@ struct Location {
   std::vector<std::string> fetch_flags = {};  // what `backup fetch` needs besides the ID
   std::string destination = {};               // chosen by the search, if the request has none
   // The backups that only destinations have, and the states outside the location being searched.
-  std::vector<backup::Manifest> copies = {};
+  std::vector<backup::Brief> copies = {};
   std::vector<archive::KnownState> elsewhere = {};
   std::string refused = {};  // why newer copies at the destination were not used; may be empty
 

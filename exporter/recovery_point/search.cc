@@ -17,12 +17,12 @@ namespace warden::recovery_point {
 namespace {
 
 // Whether the local backups or the local archive have reached the state of this copy.
-bool IsReachedLocally(const Request& request, const backup::Manifest& copy, const Env& env) {
+bool IsReachedLocally(const Request& request, const backup::Brief& copy, const Env& env) {
   const auto states = ArchivedStates::Open({.cluster = *request.cluster}, env);
   if (!states.ok()) return false;
   const auto backups = (*states)->Backups();
   if (!backups.ok()) return false;
-  const backup::Manifest* base = archive::FindLatestBase(**backups, env.clock.Now());
+  const backup::Brief* base = archive::FindLatestBase(**backups, env.clock.Now());
   if (base == nullptr || base->cluster_id != copy.cluster_id) return false;
   const archive::ArchiveReader& reader = (*states)->reader();
   const archive::History history(reader, reader.EraOf(*base));
@@ -51,7 +51,7 @@ class CatalogSearch {
   Result<Location> Run() {
     const bool wants_newest = request_.source == kLatest && !request_.target.given();
     if (wants_newest) catalog_.AddReplicas(*request_.cluster, env_);
-    const backup::Manifest* newer =
+    const backup::Brief* newer =
         wants_newest ? catalog_.FindLatestOffsite(env_.clock.Now()) : nullptr;
     if (newer != nullptr && !IsReachedLocally(request_, *newer, env_)) return PreferOffsite(*newer);
 
@@ -63,7 +63,7 @@ class CatalogSearch {
 
  private:
   void WarnOfForeignCopy(Location& found) const {
-    const backup::Manifest* foreign = catalog_.FindNewerForeign(env_.clock.Now());
+    const backup::Brief* foreign = catalog_.FindNewerForeign(env_.clock.Now());
     if (foreign == nullptr || IsReachedLocally(request_, *foreign, env_)) return;
     found.remarks.push_back(
         {.severity = Severity::kWarning,
@@ -73,7 +73,7 @@ class CatalogSearch {
                               foreign->id)});
   }
 
-  Result<Location> PreferOffsite(const backup::Manifest& newer) {
+  Result<Location> PreferOffsite(const backup::Brief& newer) {
     // At a destination, "latest" would be the foreign copy.
     if (catalog_.FindNewerForeign(env_.clock.Now()) != nullptr) {
       request_.source = newer.id;
@@ -159,7 +159,7 @@ class CatalogSearch {
       }
     }
     if (!blocker.ok()) return blocker;
-    const backup::Manifest* nearest = catalog_.FindNearestLocal(request_.source);
+    const backup::Brief* nearest = catalog_.FindNearestLocal(request_.source);
     if (has_outage && nearest != nullptr && backup::IsId(request_.source)) {
       missing = missing.WithRemedy("the nearest local backup is " + nearest->id);
     }

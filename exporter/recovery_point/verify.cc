@@ -105,7 +105,8 @@ Result<BackupVerifyReport> VerifyBackups(const config::BackupConfig& config,
                                 : BackupIndex(config, env.files).Find(name, env));
     chosen.push_back(named);
     if (name != kLatest) continue;
-    for (const backup::Unusable& newer : listing.UnusableAfter(named)) {
+    for (const backup::Unusable& newer :
+         backup::Summarize(listing)->UnusableAfter(backup::Brief::Of(named))) {
       env.progress.Note("backup " + newer.id + " is newer, but " + newer.fault);
       if (newer.is_damaged) report.ok = false;
     }

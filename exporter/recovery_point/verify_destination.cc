@@ -36,9 +36,9 @@ Status ReadSegments(const archive::ArchiveReader& reader, VerifiedArchive& verif
 // Retention also deletes a chain's first segments, so only the backups can show that a needed one
 // is missing.
 void CheckEndIsReached(const archive::ArchiveReader& reader,
-                       const std::vector<backup::Manifest>& backups, WallTime now,
+                       const std::vector<backup::Brief>& backups, WallTime now,
                        VerifiedArchive& verified) {
-  const backup::Manifest* latest = archive::FindLatestBase(backups, now);
+  const backup::Brief* latest = archive::FindLatestBase(backups, now);
   const std::vector<archive::Chain>& chains = reader.listing().chains;
   if (latest == nullptr || chains.empty() || !verified.findings.empty()) return;
   const archive::Chain& chain = chains.back();
@@ -177,7 +177,7 @@ VerifiedArchive ReadArchiveAt(const config::ClusterConfig& cluster, const std::s
     WARDEN_ASSIGN_OR_RETURN(const auto states,
                             ArchivedStates::OpenOnly(cluster, destination, fetch, env));
     WARDEN_RETURN_IF_ERROR(ReadSegments(states->reader(), verified, env));
-    WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest>* backups, states->Backups());
+    WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Brief>* backups, states->Backups());
     CheckEndIsReached(states->reader(), *backups, env.clock.Now(), verified);
     return {};
   };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -28,19 +29,19 @@ namespace warden::restore {
 namespace {
 
 // Warns about newer backups in the backup directory.
-void WarnAboutNewerLocalBackups(const backup::Listing& listing,
+void WarnAboutNewerLocalBackups(const backup::Summary& listing,
                                 const recovery_point::Location& source, Findings& remarks) {
   const backup::Manifest& chosen = *source.manifest;
-  const backup::Manifest* newest = listing.NewestGood();
-  const bool is_same_state = newest != nullptr && newest->cluster_id == chosen.cluster_id &&
+  const std::optional<backup::Manifest>& newest = listing.newest_good;
+  const bool is_same_state = newest && newest->cluster_id == chosen.cluster_id &&
                              newest->revision == chosen.revision && !source.seen.empty();
-  if (newest != nullptr && newest->created > chosen.created && !is_same_state) {
+  if (newest && newest->created > chosen.created && !is_same_state) {
     remarks.push_back(
         PlanRisk("backup", "the backup directory has a newer backup, " + newest->id + " from " +
                                FormatTime(newest->created) +
                                "; to restore that backup, specify its ID instead of \"latest\""));
   }
-  for (const backup::Unusable& each : listing.UnusableAfter(chosen)) {
+  for (const backup::Unusable& each : listing.UnusableAfter(backup::Brief::Of(chosen))) {
     const bool is_reported = source.refused.find(each.id) != std::string::npos;
     if (is_reported) continue;
     const bool can_fetch = each.may_have_good_copy && source.has_destinations;
@@ -103,8 +104,8 @@ Result<Findings> CheckManifestSignature(Files& files, const recovery_point::Loca
 Findings WarnAboutNewerBackups(Files& files, const recovery_point::Location& source) {
   Findings remarks;
   if (!source.refused.empty()) remarks.push_back(PlanRisk("backup", source.refused));
-  const auto listing = backup::ListAbridged(files, source.backup_dir);
-  if (listing.ok()) WarnAboutNewerLocalBackups(*listing, source, remarks);
+  const auto listing = backup::ReadSummary(files, source.backup_dir);
+  if (listing.ok()) WarnAboutNewerLocalBackups(**listing, source, remarks);
   for (const Status& read : {listing.status(), WarnAboutOtherHosts(files, source, remarks)}) {
     if (read.ok() || read.code() == Code::kNotFound) continue;
     remarks.push_back(
@@ -164,9 +165,9 @@ Status AddMoment(Files& files, const Files::Path& path,
 
 // Returns every known pair of time and revision, for all clusters in the listing. A previously
 // restored cluster has another ID, but clients have seen its revisions too.
-std::vector<RevisionPoint> PointsOf(const backup::Listing& listing) {
+std::vector<RevisionPoint> PointsOf(const backup::Summary& listing) {
   std::vector<RevisionPoint> points;
-  for (const backup::Manifest& backup : listing.backups) {
+  for (const backup::Brief& backup : listing.backups) {
     const std::uint64_t id = backup.cluster_id;
     points.push_back({.at = backup.started, .revision = backup.revision_before, .cluster_id = id});
     if (backup.revision) {
@@ -193,15 +194,18 @@ void AddInitialRevisions(Files& files, const Files::Path& backup_dir,
 // Adds the revisions that the backup directory has recorded. If it cannot be read, the plan warns
 // and assumes that there were more.
 void AddSeenRevisions(Files& files, const Files::Path& backup_dir, PlanWishes& cluster_options) {
-  const Result<backup::Listing> listing = backup::ListAbridged(files, backup_dir);
+  const Result<backup::SummaryPtr> listing = backup::ReadSummary(files, backup_dir);
   if (!listing.ok()) {
     cluster_options.unseen = listing.error().message();
     return;
   }
-  std::ranges::copy(PointsOf(*listing), std::back_inserter(cluster_options.seen));
-  for (const backup::Manifest& backup : listing->backups) {
-    cluster_options.listed.insert(cluster_options.listed.end(), backup.members.begin(),
-                                  backup.members.end());
+  std::ranges::copy(PointsOf(**listing), std::back_inserter(cluster_options.seen));
+  std::set<std::uint32_t> member_lists;
+  for (const backup::Brief& backup : (*listing)->backups) {
+    if (!member_lists.insert(backup.members_digest).second) continue;
+    const auto manifest = backup::LoadManifest(files, backup_dir, backup)
+                              .IgnoreError("the plan asks for the names that stay unknown");
+    if (manifest) std::ranges::copy(manifest->members, std::back_inserter(cluster_options.listed));
   }
   const auto marks = backup::LoadRevisionMarks(files, backup_dir);
   if (!marks.ok()) {

@@ -245,9 +245,9 @@ class Discovery {
 
   Status AddBackups(const Files::Path& directory) {
     WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsOwner::Of(directory));
-    WARDEN_ASSIGN_OR_RETURN(const auto listing, backup::ListAbridged(env_.files, directory));
-    const backup::Manifest* newest = listing.NewestGood();
-    if (newest == nullptr) return {};
+    WARDEN_ASSIGN_OR_RETURN(const auto summary, backup::ReadSummary(env_.files, directory));
+    const std::optional<backup::Manifest>& newest = summary->newest_good;
+    if (!newest) return {};
     BackupCandidate candidate{directory, newest->cluster_name, {}};
     bool is_local = false;
     for (const recover::Member& member : recover::MembersOf(newest->members)) {

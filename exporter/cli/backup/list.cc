@@ -120,12 +120,12 @@ BackupListing ListWithCopies(const config::ClusterConfig& cluster,
   for (const config::DestinationConfig& destination : cluster.backup->destinations) {
     const offsite::DestinationStore store(MachineFiles(), cluster.backup->directory,
                                           destination.name);
-    const auto known = store.ListAbridged();
+    const auto known = store.ListBriefs();
     if (!known.ok()) {
       listing.unknown_destinations.push_back(destination.name);
       continue;
     }
-    for (const backup::Manifest& copy : *known) copies[copy.id].push_back(destination.name);
+    for (const backup::Brief& copy : *known) copies[copy.id].push_back(destination.name);
   }
   return listing;
 }

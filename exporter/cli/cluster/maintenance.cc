@@ -119,12 +119,12 @@ class MaintenanceCommand {
     }
     const ConfigFlags config(target_.config_file, target_.cluster.name);
     WARDEN_ASSIGN_OR_RETURN(const BackupTarget backups, LoadTarget(config, console_));
-    const auto listing = backup::ListAbridged(env_.files, backups.backup().directory);
+    const auto listing = backup::ReadSummary(env_.files, backups.backup().directory);
     if (!listing.ok() && listing.error().code() != Code::kNotFound) return listing.error();
 
     const WallTime now = env_.clock.Now();
-    const backup::Manifest* newest = listing.ok() ? listing->NewestGood() : nullptr;
-    const bool is_recent = newest != nullptr && upkeep::IsRecentBackup(*newest, cluster_state, now);
+    const auto newest = listing.ok() ? (*listing)->newest_good : std::nullopt;
+    const bool is_recent = newest && upkeep::IsRecentBackup(*newest, cluster_state, now);
     if (is_recent && MatchesCluster(*newest, backups.backup().directory, cluster_state)) {
       env_.progress.Step("the latest backup was taken " + Relative(newest->created, now));
       return {};

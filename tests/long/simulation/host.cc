@@ -236,11 +236,12 @@ void Host::TraceCopies() {
 
 Result<archive::FoundMoment> Host::FindRevision(const archive::ArchiveReader& reader,
                                                 std::int64_t revision) {
-  WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing, backup::ListAbridged(disk_, directory()));
-  const auto open = [this](const backup::Manifest& base) {
+  WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr summary,
+                          backup::ReadSummary(disk_, directory()));
+  const auto open = [this](const backup::Brief& base) {
     return archive::OpenBase(disk_, directory(), base, {}, {});
   };
-  return archive::FindMoment({reader, listing.backups, open, env_.clock.Now()},
+  return archive::FindMoment({reader, summary->backups, open, env_.clock.Now()},
                              {.revision = revision});
 }
 

@@ -223,7 +223,8 @@ TEST_F(FirstBaseTest, ThePendingBackupBecomesTheBase) {
   has_job_ = false;
   keeper_.Run({});
   EXPECT_EQ(requests_, 0);
-  EXPECT_TRUE(HasArchiveHold(*backup::ReadManifest(files_, catalogue_, base.id)));
+  EXPECT_TRUE(
+      HasArchiveHold(backup::Brief::Of(*backup::ReadManifest(files_, catalogue_, base.id))));
 }
 
 TEST_F(FirstBaseTest, ABaseIsRequestedAsSoonAsTheJobEndsWithoutOne) {

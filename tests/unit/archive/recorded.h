@@ -11,6 +11,7 @@
 #include "exporter/archive/recorder.h"
 #include "exporter/archive/store.h"
 #include "exporter/backup/manifest.h"
+#include "exporter/backup/summary_cache.h"
 #include "tests/unit/archive/mentions.h"
 #include "tests/unit/backup/backups.h"
 #include "tests/unit/mvcc/history.h"
@@ -76,15 +77,18 @@ class ArchiveWriter {
   }
 
   ArchiveReader OpenReader() const { return *ArchiveReader::Open(&store_, nullptr, keys_); }
-  std::vector<backup::Manifest> Backups() const {
-    return backup::ListBackups(store_.files(), catalogue_)->backups;
+  std::vector<backup::Brief> Backups() const {
+    return backup::Summarize(*backup::ListBackups(store_.files(), catalogue_))->backups;
   }
 
   Result<FoundMoment> Find(const ArchiveReader& reader, const Moment& moment) const {
-    const auto open = [&](const backup::Manifest& backup) {
+    const auto open = [&](const backup::Brief& backup) {
       return OpenBase(store_.files(), catalogue_, backup, keys_, {});
     };
-    return FindMoment({reader, Backups(), open, clock_.Now()}, moment);
+    const auto load = [&](const backup::Brief& backup) {
+      return *backup::LoadManifest(store_.files(), catalogue_, backup);
+    };
+    return FindMoment({reader, Backups(), open, clock_.Now(), {}, load}, moment);
   }
   Result<FoundMoment> Find(const Moment& moment) const { return Find(OpenReader(), moment); }
 

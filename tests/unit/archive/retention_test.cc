@@ -9,19 +9,19 @@
 namespace warden::archive {
 namespace {
 
-using backup::Manifest;
+using backup::Brief;
 
 constexpr Seconds kDay{24L * 3600};
 constexpr Seconds kHour{3600};
 
-Manifest BackupAt(int hour) {
-  Manifest manifest;
-  manifest.id = backup::IdOfBackup(hour);
-  manifest.cluster_id = 1;
-  manifest.verification_level = 2;
-  manifest.revision = 1'000 + 10 * hour;
-  manifest.created = backup::kNow + hour * kHour;
-  return manifest;
+Brief BackupAt(int hour) {
+  Brief brief;
+  brief.id = backup::IdOfBackup(hour);
+  brief.cluster_id = 1;
+  brief.verification_level = 2;
+  brief.revision = 1'000 + 10 * hour;
+  brief.created = backup::kNow + hour * kHour;
+  return brief;
 }
 
 Period PeriodOf(int first_hour, int last_hour) {
@@ -44,13 +44,13 @@ TEST(Keeping, EveryMomentOfTheLastDayCanBeRestored) {
   const std::string chain = backup::IdOfBackup(0);
   ArchiveListing archive{.chains = {{.id = chain, .cluster_id = 1, .after = 1'000}},
                          .segments = {}};
-  std::vector<Manifest> backups;
+  std::vector<Brief> backups;
   for (int hour = 0; hour < 24 * 7; ++hour) {
     const WallTime now = backup::kNow + hour * kHour;
     backups.insert(backups.begin(), BackupAt(hour));
     archive.chains.front().periods = {PeriodOf(0, hour)};
     const KeepPlan plan = PlanKeeping(backups, archive, {}, kDay, now);
-    for (Manifest& backup : backups) {
+    for (Brief& backup : backups) {
       if (std::ranges::find(plan.hold, backup.id) != plan.hold.end()) {
         backup.holds = {{.kind = backup::PinKind::kArchiveBase}};
       }
@@ -59,15 +59,15 @@ TEST(Keeping, EveryMomentOfTheLastDayCanBeRestored) {
     for (const SegmentFile& old : plan.old_segments) {
       std::erase_if(archive.segments, [&](const auto& each) { return each.name == old.name; });
     }
-    const Manifest newest = backups.front();
-    std::erase_if(backups, [&](const Manifest& backup) {
+    const Brief newest = backups.front();
+    std::erase_if(backups, [&](const Brief& backup) {
       return backup.holds.empty() && newest.created - backup.created > 6 * kHour;
     });
     archive.segments.push_back(SegmentOf(chain, 1'001 + 10 * hour));
     if (hour < 25) continue;
     // The newest backup from before the day, and every segment behind it.
     const auto base = std::ranges::find_if(
-        backups, [&](const Manifest& backup) { return backup.created <= now - kDay; });
+        backups, [&](const Brief& backup) { return backup.created <= now - kDay; });
     ASSERT_NE(base, backups.end()) << hour;
     EXPECT_LE(archive.segments.front().first, *base->revision + 1) << hour;
     EXPECT_LT(archive.segments.size(), 24U + 6 + 3) << hour;
@@ -87,7 +87,7 @@ TEST(Keeping, AnEndedChainGoesWhenTheNextChainHasTheWholeTime) {
                                      .after = 1'020,
                                      .periods = {PeriodOf(2, 25)}}},
                          .segments = {SegmentOf(chain, 1'001)}};
-  Manifest held = BackupAt(0);
+  Brief held = BackupAt(0);
   held.holds = {{.kind = backup::PinKind::kArchiveBase}};
   // Neither a clock that jumps nor a long outage makes the chain old.
   KeepPlan plan = PlanKeeping({held}, archive, {}, kDay, backup::kNow + 100 * kDay);
@@ -101,17 +101,17 @@ TEST(Keeping, AnEndedChainGoesWhenTheNextChainHasTheWholeTime) {
 
 TEST(Keeping, AnAssembledBackupProvesNothing) {
   const Chain chain{.id = backup::IdOfBackup(0), .cluster_id = 1, .after = 1'000};
-  const Manifest taken = BackupAt(0);
-  Manifest assembled = BackupAt(1);
-  assembled.backup_origin = backup::BackupOrigin::kAssembled;
-  const std::vector<Manifest> backups{assembled, taken};
+  const Brief taken = BackupAt(0);
+  Brief assembled = BackupAt(1);
+  assembled.is_assembled = true;
+  const std::vector<Brief> backups{assembled, taken};
   const auto on_chain = BackupsOn(chain, 2'000, backups, {});
   ASSERT_EQ(on_chain.size(), 1U);
   EXPECT_EQ(on_chain.front()->id, taken.id);
 }
 
 TEST(Keeping, ACrashLoopRequestsFewBases) {
-  std::vector<Manifest> pinned;
+  std::vector<Brief> pinned;
   for (WallTime now = backup::kNow; now < backup::kNow + kDay; now += Seconds(10)) {
     if (!MayRequestBase(pinned, true, kDay, now)) continue;
     pinned.push_back({.created = now, .holds = {{.kind = backup::PinKind::kArchiveBase}}});
@@ -143,7 +143,7 @@ TEST(Keeping, EachCutLeavesABaseWithAllLaterSegments) {
   ArchiveListing archive{.chains = {{.id = chain, .cluster_id = 1, .after = 1'000}}};
   for (int hour = 0; hour < 9; ++hour)
     archive.segments.push_back(SegmentOf(chain, 1'001 + 10 * hour));
-  std::vector<Manifest> backups = {BackupAt(6), BackupAt(3), BackupAt(0)};
+  std::vector<Brief> backups = {BackupAt(6), BackupAt(3), BackupAt(0)};
   backups[1].holds = backups[2].holds = {{.kind = backup::PinKind::kArchiveBase}};
 
   const std::vector<WindowCut> cuts = PlanCuts(backups, archive, {});
@@ -161,7 +161,7 @@ TEST(Keeping, TheLastCutReleasesTheBasesOfAStoppedArchive) {
   const std::string chain = backup::IdOfBackup(0);
   const ArchiveListing archive{.chains = {{.id = chain, .cluster_id = 1, .after = 1'000}},
                                .segments = {SegmentOf(chain, 1'001)}};
-  std::vector<Manifest> backups = {BackupAt(6), BackupAt(0)};
+  std::vector<Brief> backups = {BackupAt(6), BackupAt(0)};
   backups[1].holds = {{.kind = backup::PinKind::kArchiveBase}};
 
   const std::vector<WindowCut> cuts = PlanCuts(backups, archive, {});

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/backup/summary.h"
 #include "exporter/base/text.h"
 #include "tests/unit/backup/backups.h"
 #include "tests/unit/backup/fault_worlds.h"
@@ -283,14 +284,14 @@ TEST(Listing, TellsTheNewestBackupThatIsNotInQuarantine) {
 
 TEST(Listing, PassesOverDatesInTheFuture) {
   const auto make = [](Seconds from_now, const std::string& quarantined) {
-    Manifest manifest;
-    manifest.created = kNow + from_now;
-    manifest.quarantined = quarantined;
-    return manifest;
+    Brief brief;
+    brief.created = kNow + from_now;
+    brief.quarantined = quarantined;
+    return brief;
   };
-  std::vector<Manifest> backups = {make(kClockSkewMax + Seconds(1), "bad"),
-                                   make(kClockSkewMax + Seconds(1), ""), make(kClockSkewMax, ""),
-                                   make(Seconds(0), "")};
+  std::vector<Brief> backups = {make(kClockSkewMax + Seconds(1), "bad"),
+                                make(kClockSkewMax + Seconds(1), ""), make(kClockSkewMax, ""),
+                                make(Seconds(0), "")};
   EXPECT_EQ(FindLatest(backups, kNow), &backups[2]);
   backups.resize(2);
   EXPECT_EQ(FindLatest(backups, kNow), &backups[1]) << "the clock of this machine may be wrong";
@@ -300,13 +301,13 @@ TEST(Listing, PassesOverDatesInTheFuture) {
 
 TEST(Listing, NamesTheNewestUnusableBackupsThatAreNewer) {
   const auto make = [](int n, const std::string& quarantined) {
-    Manifest manifest;
-    manifest.id = IdOfBackup(n);
-    manifest.created = kNow + Seconds(n);
-    manifest.quarantined = quarantined;
-    return manifest;
+    Brief brief;
+    brief.id = IdOfBackup(n);
+    brief.created = kNow + Seconds(n);
+    brief.quarantined = quarantined;
+    return brief;
   };
-  const Listing listing{
+  const Summary listing{
       .backups = {make(6, "bad\nbytes"), make(4, ""), make(2, "worse")},
       .strangers = {{IdOfBackup(3) + ".json", "damaged: old", true},
                     {IdOfBackup(7) + ".db", "damaged: cut short", true},
@@ -321,7 +322,7 @@ TEST(Listing, NamesTheNewestUnusableBackupsThatAreNewer) {
   EXPECT_TRUE(found[0].may_have_good_copy);
   EXPECT_FALSE(found[1].may_have_good_copy);
   EXPECT_TRUE(listing.UnusableAfter(make(8, "")).empty());
-  Listing drilled{.backups = {make(6, "a byte differs"), make(4, "")}, .strangers = {}};
+  Summary drilled{.backups = {make(6, "a byte differs"), make(4, "")}, .strangers = {}};
   drilled.backups[0].quarantine_cause = QuarantineCause::kFailedDrill;
   EXPECT_TRUE(drilled.UnusableAfter(drilled.backups[1]).front().may_have_good_copy);
 }

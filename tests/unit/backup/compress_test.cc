@@ -56,7 +56,8 @@ TEST_F(CompressTest, ListingsShowTheFormAndTheRealSize) {
 
   EXPECT_EQ(*disk_.ReadAll(manifest, kManifestBytesMax), text);
   const std::uint64_t bytes = disk_.Stat(compressed_)->size_bytes;
-  for (const auto& listing : {ListBackups(disk_, kDirectory), ListAbridged(disk_, kDirectory)}) {
+  for (const auto& listing :
+       {Summarize(*ListBackups(disk_, kDirectory)), *ReadSummary(disk_, kDirectory)}) {
     EXPECT_EQ(listing->stored_bytes, bytes);
     EXPECT_EQ(listing->backups.at(0).local.form, LocalForm::kCompressed);
   }

@@ -84,9 +84,8 @@ TEST(LegacyTextTest, RecordedKindsOverrideTheWordingAndSurviveTheCache) {
   for (std::size_t i = 0; i < kPinRules.size(); ++i) {
     manifest.holds.push_back({.kind = static_cast<PinKind>(i), .by = "archive", .incident = "7"});
   }
-  const Manifest read =
-      DecodeBriefs(EncodeBriefs({Brief::Of(Parse(ToJson(manifest)))})).at(0).Expand();
-  EXPECT_TRUE(read.is_assembled());
+  const Brief read = DecodeBriefs(EncodeBriefs({Brief::Of(Parse(ToJson(manifest)))})).at(0);
+  EXPECT_TRUE(read.is_assembled);
   EXPECT_EQ(read.quarantine_cause, QuarantineCause::kCorruptAlarm);
   for (std::size_t i = 0; i < kPinRules.size(); ++i) {
     EXPECT_EQ(read.holds.at(i).kind, static_cast<PinKind>(i));

@@ -105,14 +105,12 @@ TEST_F(SummaryTest, ADamagedFileIsNotUsed) {
   }
 }
 
-TEST_F(SummaryTest, AnAbridgedManifestIsCompletedAndNeverStored) {
-  const Manifest abridged = ListAbridged(files_, dir_.path())->backups.back();
-  ASSERT_TRUE(abridged.is_abridged);
-  EXPECT_FALSE(WriteManifest(files_, dir_.path(), abridged).ok());
-  EXPECT_EQ(Complete(files_, dir_.path(), abridged)->sha256, all_[0].sha256);
+TEST_F(SummaryTest, AManifestIsLoadedOnlyIfItStillDescribesTheListedBackup) {
+  const Brief listed = (*ReadSummary(files_, dir_.path()))->backups.back();
+  EXPECT_EQ(LoadManifest(files_, dir_.path(), listed)->sha256, all_[0].sha256);
   all_[0].quarantined = "other data";
   Write(all_[0]);
-  EXPECT_EQ(Complete(files_, dir_.path(), abridged).status().code(), Code::kDataLoss);
+  EXPECT_EQ(LoadManifest(files_, dir_.path(), listed).status().code(), Code::kDataLoss);
 }
 
 }  // namespace

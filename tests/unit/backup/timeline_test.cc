@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "exporter/backup/summary.h"
 #include "tests/unit/backup/backups.h"
 #include "tests/unit/support/memory_files.h"
 
@@ -29,7 +30,9 @@ Manifest BackupAt(int minute, std::int64_t before, std::int64_t revision, std::i
 
 class TimelineTest : public ::testing::Test {
  protected:
-  Timeline Known() const { return TimelineOf(listing_, marks_, kCluster, At(300)); }
+  Timeline Known() const {
+    return TimelineOf(Summarize(listing_)->backups, marks_, kCluster, At(300));
+  }
 
   // Hourly; the newest first.
   Listing listing_{.backups = {BackupAt(120, 300, 305, 150), BackupAt(60, 200, 202, 50),

@@ -11,19 +11,19 @@
 namespace warden::drill {
 namespace {
 
-backup::Manifest Backup(int n, int level = 2, const std::string& quarantined = "") {
-  backup::Manifest manifest;
-  manifest.id = backup::IdOfBackup(n);
-  manifest.verification_level = level;
-  manifest.quarantined = quarantined;
-  return manifest;
+backup::Brief Backup(int n, int level = 2, const std::string& quarantined = "") {
+  backup::Brief brief;
+  brief.id = backup::IdOfBackup(n);
+  brief.verification_level = level;
+  brief.quarantined = quarantined;
+  return brief;
 }
 
 // Goes through that many scheduled drills, each with its receipt; "3" is backup 3 of the catalogue,
 // "s3/3" the copy.
 class Rota {
  public:
-  std::string Next(const std::vector<backup::Manifest>& backups,
+  std::string Next(const std::vector<backup::Brief>& backups,
                    const std::vector<DestinationCopies>& destinations = {}) {
     const auto chosen = ChooseForSchedule(backups, receipts_, destinations, backup::kNow);
     if (!chosen.ok()) return chosen.error().message();
@@ -40,7 +40,7 @@ class Rota {
     }
     return "?";
   }
-  std::vector<std::string> Next(int count, const std::vector<backup::Manifest>& backups,
+  std::vector<std::string> Next(int count, const std::vector<backup::Brief>& backups,
                                 const std::vector<DestinationCopies>& destinations = {}) {
     std::vector<std::string> drilled;
     for (int i = 0; i < count; ++i) drilled.push_back(Next(backups, destinations));
@@ -58,7 +58,7 @@ class Rota {
 using Drilled = std::vector<std::string>;
 
 TEST(DrillChoice, ComesRoundToEverything) {
-  const std::vector<backup::Manifest> backups = {Backup(4), Backup(3), Backup(2), Backup(1)};
+  const std::vector<backup::Brief> backups = {Backup(4), Backup(3), Backup(2), Backup(1)};
   const std::vector<DestinationCopies> destinations = {
       {.destination = "s3", .copies = {Backup(3), Backup(2)}},
       {.destination = "nas", .copies = {Backup(2)}}};
@@ -78,8 +78,8 @@ TEST(DrillChoice, StaysWithTheNewestWhereThereIsNothingElse) {
 }
 
 TEST(DrillChoice, TakesOnlyWhatIsVerified) {
-  const std::vector<backup::Manifest> backups = {Backup(5, 1), Backup(4, 3, "mismatch"), Backup(3),
-                                                 Backup(2, 1), Backup(1)};
+  const std::vector<backup::Brief> backups = {Backup(5, 1), Backup(4, 3, "mismatch"), Backup(3),
+                                              Backup(2, 1), Backup(1)};
   Rota rota;
   EXPECT_EQ(rota.Next(8, backups,
                       {{.destination = "s3", .copies = {Backup(4, 3, "damaged"), Backup(2)}}}),
@@ -95,7 +95,7 @@ TEST(DrillChoice, TakesACopyWhereTheCatalogueHasNone) {
 }
 
 TEST(DrillChoice, CountsWhatWasDrilledByHandButNotAsATurn) {
-  const std::vector<backup::Manifest> backups = {Backup(3), Backup(2), Backup(1)};
+  const std::vector<backup::Brief> backups = {Backup(3), Backup(2), Backup(1)};
   Rota rota;
   rota.AddByHand(1);
   EXPECT_EQ(rota.Next(3, backups), (Drilled{"3", "3", "3"}));
@@ -104,7 +104,7 @@ TEST(DrillChoice, CountsWhatWasDrilledByHandButNotAsATurn) {
 }
 
 TEST(DrillChoice, GoesOnForEverThoughReceiptsDoNot) {
-  const std::vector<backup::Manifest> backups = {Backup(2), Backup(1)};
+  const std::vector<backup::Brief> backups = {Backup(2), Backup(1)};
   Rota rota;
   std::map<std::string, int> counts;
   for (int i = 0; i < 400; ++i) ++counts[rota.Next(backups)];
@@ -112,7 +112,7 @@ TEST(DrillChoice, GoesOnForEverThoughReceiptsDoNot) {
 }
 
 TEST(DrillChoice, FindsWhatIsNamed) {
-  const std::vector<backup::Manifest> backups = {Backup(3, 1), Backup(2), Backup(1, 2, "damaged")};
+  const std::vector<backup::Brief> backups = {Backup(3, 1), Backup(2), Backup(1, 2, "damaged")};
   EXPECT_EQ(ChooseNamed(backups, "latest", backup::kNow)->backup.id, backup::IdOfBackup(2));
   EXPECT_EQ(ChooseNamed(backups, "latest", backup::kNow)->choice, DrillChoice::kNewest);
   // Whoever names it knows what it is.
@@ -133,7 +133,7 @@ TEST(DrillChoice, FindsWhatIsNamed) {
 
 // Otherwise drills would rehearse another backup than a restore of "latest" uses.
 TEST(DrillChoice, PassesOverABackupThatIsDatedInTheFuture) {
-  std::vector<backup::Manifest> backups = {Backup(2), Backup(1)};
+  std::vector<backup::Brief> backups = {Backup(2), Backup(1)};
   backups.front().created = backup::kNow + std::chrono::hours(24 * 365);
   EXPECT_EQ(ChooseNamed(backups, "latest", backup::kNow)->backup.id, backup::IdOfBackup(1));
   EXPECT_EQ(Rota().Next(4, backups), (std::vector<std::string>{"1", "1", "1", "2"}));
@@ -145,11 +145,11 @@ TEST(DrillChoice, LeavesOutCopiesThatCannotBeRead) {
   destination.put_only = true;
   EXPECT_FALSE(CanDrillFrom(destination));
   config::DrillConfig drill;
-  backup::Manifest copy = Backup(1);
+  backup::Brief copy = Backup(1);
   EXPECT_FALSE(CanOpen(copy, drill)) << "it is no copy";
-  copy.stored = backup::StoredForm{.encryption = "none"};
+  copy.stored_bytes = 1;
   EXPECT_TRUE(CanOpen(copy, drill));
-  copy.stored->encryption = "age";
+  copy.is_encrypted = true;
   EXPECT_FALSE(CanOpen(copy, drill));
   drill.age_identity_file = "identity";
   EXPECT_TRUE(CanOpen(copy, drill));

@@ -31,8 +31,8 @@ class OffloadTest : public CopiesTest {
   Status FetchOldBackup() { return Fetch(old_.id).status(); }
   // The backup's state, as retention and the alerts see it.
   std::string State() {
-    const auto listing = backup::ListAbridged(posix_, source_.directory);
-    const auto found = std::ranges::find(listing->backups, old_.id, &backup::Manifest::id);
+    const auto listing = *backup::ReadSummary(posix_, source_.directory);
+    const auto found = std::ranges::find(listing->backups, old_.id, &backup::Brief::id);
     if (found != listing->backups.end()) return backup::FormName(found->local.form);
     return std::ranges::any_of(listing->strangers, &backup::Stranger::damaged) ? "damaged" : "gone";
   }
