@@ -26,12 +26,6 @@ Seconds BaseAgeMax(const config::BackupConfig& backup) {
   return backup.lock ? backup.archive->keep_within / 4 : backup.archive->keep_within / 4 * 5;
 }
 
-// The same for all reloads of this process.
-const std::string& ThisWriter() {
-  static const std::string writer = backup::MakeId(SystemClock().Now(), std::random_device()());
-  return writer;
-}
-
 // Why the copies of the base do not open with today's keys of a destination; empty: they do.
 std::string FindOtherRecipients(const config::BackupConfig& backup, Files& files,
                                 const std::string& base) {
@@ -63,7 +57,7 @@ Archiver::Archiver(const config::ClusterConfig& config, std::shared_ptr<etcd::Cl
                                      ? kSegmentTime
                                      : config.backup->archive->upload_interval,
                  .keys = [this] { return ReadKeys(); },
-                 .writer = config.backup->destinations.empty() ? "" : ThisWriter()}),
+                 .writer = config.backup->destinations.empty() ? "" : backup::ThisWriter()}),
       keeper_({.env = context.env,
                .cluster = config.name,
                .catalogue = config.backup->directory,

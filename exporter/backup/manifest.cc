@@ -4,9 +4,11 @@
 #include <array>
 #include <cstdio>
 #include <optional>
+#include <random>
 #include <utility>
 
 #include "exporter/backup/legacy_text.h"
+#include "exporter/base/host.h"
 #include "exporter/base/text.h"
 #include "exporter/snapshot/report.h"
 
@@ -87,8 +89,15 @@ std::string ManifestName(std::string_view id) {
   return std::string(id) + ".json";
 }
 
+const std::string& ThisWriter() {
+  static const std::string writer = MakeId(SystemClock().Now(), std::random_device()());
+  return writer;
+}
+
 Manifest DescribeTaken(const snapshot::Taken& taken) {
   Manifest manifest;
+  manifest.host = HostName();
+  manifest.writer = ThisWriter();
   const etcd::MemberStatus& status = taken.source.status;
   manifest.cluster_id = status.cluster_id;
   manifest.members = taken.source.members;
@@ -256,6 +265,8 @@ void Manifest::ListFields(RecordFields& fields) {
   fields.Lenient("trigger", trigger, Presence::kAdded);
   fields.Lenient("class", backup_class, Presence::kAdded);
   fields.Lenient("job", job_id, Presence::kAdded);
+  fields("host", host, Presence::kOptional);
+  fields("writer", writer, Presence::kOptional);
   fields("revision", revision, Presence::kOptional);
   fields("quarantined", quarantined, Presence::kOptional);
   fields.Lenient("notes", notes, Presence::kOptional);

@@ -112,6 +112,10 @@ struct Manifest {
   Json unknown;                      // fields that a newer version wrote, kept as they are
   LocalFile local = {};
   BackupOrigin backup_origin = BackupOrigin::kSnapshot;
+  // The host and the process (see ThisWriter) that took the snapshot. They tell a clone's backups
+  // from the original's. Both are empty in manifests of 0.2 and earlier.
+  std::string host = {};
+  std::string writer = {};
   bool has_legacy_origin = false;  // it was not stored, and adding it would break the signature
 
   bool is_assembled() const { return backup_origin == BackupOrigin::kAssembled; }
@@ -142,6 +146,9 @@ std::string MakeId(WallTime now, std::uint32_t random);
 bool IsId(std::string_view text);
 std::string SnapshotName(std::string_view id);  // "<id>.db"
 std::string ManifestName(std::string_view id);  // "<id>.json"
+
+// Identifies this process, across reloads, in the backups and archive chains that it writes.
+const std::string& ThisWriter();
 
 // What `taken` says of itself; the caller adds ids, cluster name, file, times and trigger.
 Manifest DescribeTaken(const snapshot::Taken& taken);
