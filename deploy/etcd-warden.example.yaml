@@ -55,7 +55,7 @@ clusters:
     backup:                                 # omit to disable backups
       directory: /var/lib/etcd-warden/prod  # one per cluster; created if missing
       manifest_key_file: secrets/manifest-keys  # signs manifests; generate a key with: openssl rand -hex 32
-      attest: followers                     # members that verify each snapshot: off, followers, all
+      attest: quorum                        # members that verify each snapshot: off, followers, quorum, all
       objective: 24h                        # maximum age of the latest verified backup
       scheduled_bandwidth_limit: 3MB        # per second; reduces the impact on etcd's clients
       schedules:

@@ -6,9 +6,10 @@
 
 namespace warden::config {
 
-// A member's writes wait while it answers.
-enum class AttestPolicy { kOff, kFollowers, kAll };
-// "off", "followers", "all"; nullopt for anything else.
+// A member's writes wait while it answers, so kFollowers spares the leader. kQuorum asks the leader
+// only if the followers alone are no quorum.
+enum class AttestPolicy { kOff, kFollowers, kQuorum, kAll };
+// "off", "followers", "quorum", "all"; nullopt for anything else.
 std::optional<AttestPolicy> ParseAttestPolicy(std::string_view text);
 
 }  // namespace warden::config

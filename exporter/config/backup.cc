@@ -167,7 +167,8 @@ constexpr Field<BackupConfig> kBackupFields[] = {
        const auto text = ReadText(reading, node);
        if (!text) return;
        const auto policy = ParseAttestPolicy(*text);
-       if (!policy) reading.Fail(node, "must be off, followers or all, not " + Quoted(*text));
+       if (!policy)
+         reading.Fail(node, "must be off, followers, quorum or all, not " + Quoted(*text));
        backup.attest = policy.value_or(backup.attest);
      }},
     {"schedules", false, ReadSchedules},

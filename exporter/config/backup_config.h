@@ -100,7 +100,7 @@ struct FilesConfig {
 struct BackupConfig {
   std::filesystem::path directory;
   std::filesystem::path manifest_key_file;  // base/keyed_digest.h; empty: manifests prove nothing
-  AttestPolicy attest = AttestPolicy::kFollowers;
+  AttestPolicy attest = AttestPolicy::kQuorum;
   std::optional<Seconds> objective;  // the age that the newest verified backup may reach
   std::vector<ScheduleConfig> schedules;
   std::optional<std::uint64_t> scheduled_bandwidth_limit;  // bytes a second

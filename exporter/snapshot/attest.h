@@ -62,6 +62,9 @@ std::string Describe(const Attestation& attestation);
 // snapshot's revision for as long.
 inline constexpr Seconds kAttestTimeout{60};
 inline constexpr Seconds kCatchUpTimeout{5};
+// The leader pauses the cluster's writes for about as long as a follower took to hash. A degraded
+// cluster has no reserves, so kQuorum leaves the leader out if that took longer.
+inline constexpr Seconds kLeaderPauseMax{2};
 
 // What an attestation needs; all outlive the call.
 struct AttestContext {

@@ -174,13 +174,13 @@ Run DeclareSnapshotSave(CLI::App& app) {
       ->type_name("FILE");
   flags->attest_option =
       app.add_option("--attest", flags->attest, "Members to compare the snapshot's hash with")
-          ->type_name("off|followers|all")
+          ->type_name("off|followers|quorum|all")
           ->check([](const std::string& text) {
             return config::ParseAttestPolicy(text)
                        ? std::string()
                        : FormatError({Code::kInvalidArgument,
                                       "\"" + text + "\" is not a valid value",
-                                      "use off, followers or all"});
+                                      "use off, followers, quorum or all"});
           })
           ->capture_default_str();
   app.add_flag("--overwrite", flags->overwrites,
@@ -194,7 +194,8 @@ Run DeclareSnapshotSave(CLI::App& app) {
   app.footer(
       "Checks every record (level 2), then compares the hash with a quorum (level 3). Hashing\n"
       "stalls writes on a member, so followers are checked one at a time, and the leader only\n"
-      "with --attest all. On a mismatch, it saves FILE.quarantined and exits with 1.\n"
+      "with --attest all, or with --attest quorum if a quorum needs it. On a mismatch, it saves\n"
+      "FILE.quarantined and exits with 1.\n"
       "\n"
       "The member list is saved in .etcd-warden next to FILE. Copy both to plan a restore on\n"
       "another host. In scripts that pipe the snapshot, use `set -o pipefail`.\n"

@@ -67,7 +67,7 @@ TEST_F(ConfigFile, LoadsTheExampleOfTheIssue) {
   EXPECT_EQ(*it.clusters[0].auth->password.Read(), "hunter2");
   EXPECT_FALSE(it.clusters[0].backup_auth) << "one user for everything";
   EXPECT_EQ(it.clusters[0].backup->directory, "/var/lib/etcd-warden/prod");
-  EXPECT_EQ(it.clusters[0].backup->attest, AttestPolicy::kFollowers);
+  EXPECT_EQ(it.clusters[0].backup->attest, AttestPolicy::kQuorum);
   EXPECT_EQ(*it.webhook->bearer_token.Read(), "t0ken");
   ASSERT_EQ(it.webhook->rules.size(), 1u);
   EXPECT_TRUE(it.webhook->rules[0].match[0].Matches({{"alertname", "etcdMembersDown"}}));

@@ -48,6 +48,37 @@ TEST_F(AttestTest, AsksWhomThePolicyAllows) {
   testing::ExpectGoldenText("snapshot/attest-policies", messages);
 }
 
+TEST_F(AttestTest, TheLeaderIsAskedOnlyIfItCompletesAQuorum) {
+  struct Case {
+    int voters;
+    int failed;  // followers
+    bool asks_leader;
+    Verdict verdict;
+  };
+  const Case cases[] = {
+      {1, 0, false, Verdict::kUnattested}, {2, 0, true, Verdict::kAttested},
+      {3, 0, false, Verdict::kAttested},   {3, 1, true, Verdict::kAttested},
+      {3, 2, false, Verdict::kUnattested}, {4, 1, true, Verdict::kAttested},
+  };
+  for (const Case& each : cases) {
+    SCOPED_TRACE(std::to_string(each.failed) + " of " + std::to_string(each.voters) + " failed");
+    cluster_.SetView(MakeView(each.voters));
+    SayAll(WholeHash());
+    for (int n = 2; n < 2 + each.failed; ++n) Refuse(n, "connection reset");
+    const std::size_t before = cluster_.hashed().size();
+    EXPECT_EQ(Ask(AttestPolicy::kQuorum).verdict, each.verdict);
+    EXPECT_EQ(Asked(before).ends_with('1'), each.asks_leader);
+  }
+}
+
+TEST_F(AttestTest, ADegradedClusterIsSparedALongPauseOfItsLeader) {
+  SayAll(WholeHash());
+  Refuse(2, "connection reset");
+  cluster_.OnHash([&](const Deadline&) { clock_.Advance(kLeaderPauseMax + Seconds(1)); });
+  ExpectVotes(Ask(AttestPolicy::kQuorum), Verdict::kUnattested, 1, 3, {"m1", "pause writes"});
+  EXPECT_EQ(Asked(), "3 2");
+}
+
 TEST_F(AttestTest, AQuorumOutweighsTheVotersThatDiffer) {
   SayAll(WholeHash());
   Say(3, Answer(3, kOtherHash));
