@@ -13,6 +13,8 @@
 namespace warden::archive {
 namespace {
 
+using backup::Brief;
+
 using testing::History;
 
 class MomentTest : public ArchiveTest {
@@ -92,9 +94,9 @@ TEST_F(MomentTest, IsThatOfTheHistoryWhichTheClusterHadThen) {
   const auto chains = store_.List()->chains;
   ASSERT_EQ(chains.size(), 2U);
   EXPECT_NE(eras.Of(chains.front()), eras.Of(chains.back()));
-  EXPECT_TRUE(BackupsOn(chains.back(), 1'000, {common}, eras).empty());
+  EXPECT_TRUE(BackupsOn(chains.back(), 1'000, {Brief::Of(common)}, eras).empty());
   const backup::Manifest now = AddBackup(history, clock_.Now());
-  EXPECT_EQ(BackupsOn(chains.back(), 1'000, {now, common}, eras).size(), 1U);
+  EXPECT_EQ(BackupsOn(chains.back(), 1'000, {Brief::Of(now), Brief::Of(common)}, eras).size(), 1U);
   // The old history alone has so many revisions.
   const auto lost = Assemble({.revision = old.last()});
   ASSERT_TRUE(lost.ok()) << lost.status().message();
@@ -199,14 +201,16 @@ TEST_F(MomentTest, IsProvenByTheNextBackup) {
     if (seed % 3 != 0) history.Compact(after + static_cast<std::int64_t>(seed), seed % 3 == 1);
     clock_.Advance(Seconds(1));
     const backup::Manifest next = AddBackup(history, clock_.Now());
-    const auto equal = CompareBackups(OpenReader(), files_, catalogue_, before, next, {});
+    const auto equal =
+        CompareBackups(OpenReader(), files_, catalogue_, Brief::Of(before), Brief::Of(next), {});
     ASSERT_TRUE(equal.ok()) << equal.status().message();
     EXPECT_EQ(*equal, "");
     History other = history;
     other.Put("plain/", "unexpected", 1);
     clock_.Advance(Seconds(1));
     const backup::Manifest wrong = AddBackup(other, clock_.Now());
-    const auto differs = CompareBackups(OpenReader(), files_, catalogue_, before, wrong, {});
+    const auto differs =
+        CompareBackups(OpenReader(), files_, catalogue_, Brief::Of(before), Brief::Of(wrong), {});
     ASSERT_TRUE(differs.ok()) << differs.status().message();
     EXPECT_NE(*differs, "");
     files_.RemoveTree(backup::kDirectory).ok();
