@@ -59,7 +59,7 @@ add_subdirectory(long/simulation)
 
 # The records of released builds: their interfaces must still work, and their data must still open.
 set(released_port 22379) # The other tests claim ports from 23000 on.
-foreach(commit 90ec834 566283d 771176c f946b4a 42de987 41ef69e)
+foreach(commit 90ec834 566283d 771176c f946b4a 42de987 41ef69e b037baa)
   warden_add_test(released.${commit}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/check-released ${commit})
   set_tests_properties(released.${commit} PROPERTIES
@@ -71,7 +71,7 @@ foreach(commit 90ec834 566283d 771176c f946b4a 42de987 41ef69e)
   math(EXPR released_port "${released_port} + 100")
 endforeach()
 # These records start hundreds of programs, so they keep apart from the browser, which runs first.
-set_tests_properties(released.771176c released.f946b4a released.42de987 released.41ef69e
+set_tests_properties(released.771176c released.f946b4a released.42de987 released.41ef69e released.b037baa
   PROPERTIES COST 40)
 
 warden_exclude_other_tiers()

@@ -190,3 +190,22 @@ link_node_tools() {
   bin=node-tools/$(<logs/node-tools)/bin
   mkdir -p "$bin" && ln -s "$WARDEN" "$bin/etcd-warden" && chmod +x node-tools/{etcd-warden,recover}
 }
+
+# Usage: install_kubelet MACHINE. Also installs a kubectl that finds no Secrets.
+install_kubelet() {
+  local root=machines/$1 options='--pod-manifest-path /etc/kubernetes/manifests --programs /usr/local/sbin'
+  install "$here/../lab/stand_ins/kubelet" "$root/programs" &&
+    install <(printf '%s\n' '#!/bin/sh' "echo '{\"items\": []}'") "$root/programs/kubectl" &&
+    install -D --mode 644 <(printf '%s\n' '[Service]' "ExecStart=/usr/local/sbin/kubelet $options") \
+      "$root/etc/systemd/system/kubelet.service" &&
+    on "$1" mkdir -p /run/systemd/system /etc/kubernetes/manifests
+}
+
+# Usage: set_hook MACHINE COMMAND. The machine's systemctl runs the command first, with its own arguments.
+set_hook() { printf '%s\n' '#!/bin/sh' "$2" | on "$1" install /dev/stdin /run/hook; }
+
+# Usage: recover_node MACHINE. Runs the command in the recovery key of the machine `node`.
+recover_node() {
+  on "$1" etcd-warden recover --destination "$place/machines/node/var/lib/copies/prod" \
+    --key-file node.key --yes --timeout 2m --report "$seen/$1/report.txt"
+}

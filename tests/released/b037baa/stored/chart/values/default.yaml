@@ -1,0 +1,3 @@
+# Nothing but what is required.
+web: {open: true}
+image: {repository: registry.example.com/etcd-warden}

@@ -1,0 +1,5 @@
+clusters:
+  - name: prod
+    endpoints: [http://127.176.55.187:22400]
+    backup:
+      directory: many
