@@ -13,6 +13,7 @@ import unittest
 from pathlib import Path
 
 LINT = Path(__file__).resolve().with_name("lint")
+MARKER = "tests/checks/linted-commit"
 ROOT = LINT.parents[2]
 GUARDED = """class __attribute__((capability("mutex"))) Mutex {};
 
@@ -90,11 +91,11 @@ class LintTest(unittest.TestCase):
         (self.tree / name).parent.mkdir(parents=True, exist_ok=True)
         (self.tree / name).write_text(text)
 
-    def release(self) -> None:
-        """Commits the tree, and adds a record of that commit."""
+    def mark_as_linted(self) -> None:
+        """Commits the tree, and a marker of that commit."""
         self.commit()
         head = subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=self.tree, text=True)
-        self.write(f"tests/released/{head[:7]}/record.txt", "")
+        self.write(MARKER, head)
         self.commit()
 
     def lint(self, *flags: str, since: str = "base") -> tuple[int, set[tuple[str, str]]]:
@@ -178,12 +179,12 @@ class LintTest(unittest.TestCase):
         self.write("exporter/value.h", f"#pragma once\n\n{expensive}")
         self.assertEqual(self.lint(), (1, {("exporter/new.cc", "clang-tidy")}))
 
-    def test_a_released_file_is_checked_if_it_or_the_settings_change_and_with_all(self) -> None:
+    def test_a_linted_file_is_checked_if_it_or_the_settings_change_and_with_all(self) -> None:
         self.write("tests/a.py", "import os\n")
-        self.release()
+        self.mark_as_linted()
         self.write("tests/b.py", "import os\n")
         self.write("deploy/unquoted", FAULTY["deploy/unquoted"][0])
-        self.release()
+        self.mark_as_linted()
         self.assertEqual(self.lint(), (0, set()))
         python = {("tests/a.py", "ruff"), ("tests/b.py", "ruff")}
         self.assertEqual(self.lint("--all"), (1, {*python, ("deploy/unquoted", "shellcheck")}))
@@ -195,17 +196,32 @@ class LintTest(unittest.TestCase):
         (self.tree / "tests/c.py").rename(self.tree / ".ruff.toml")
         self.assertEqual(self.lint(), (1, python))
 
-    def test_a_record_of_an_unknown_commit_exempts_nothing(self) -> None:
+    def test_a_marker_of_an_unknown_commit_exempts_nothing(self) -> None:
         self.write("tests/a.py", "import os\n")
-        self.write("tests/released/0123abc/record.txt", "")
+        self.write(MARKER, "0123abc\n")
         self.commit()
         self.assertEqual(self.lint(), (1, {("tests/a.py", "ruff")}))
+
+    def test_the_marker_advances_only_when_all_committed_files_pass(self) -> None:
+        marker = self.tree / MARKER
+        self.write("tests/a.py", "import os\n")
+        self.commit()
+        self.assertEqual(self.lint("--all")[0], 1)
+        self.write("tests/a.py", "")
+        self.assertEqual(self.lint("--all")[0], 0)
+        self.commit()
+        self.assertEqual((self.lint()[0], self.lint("--all", "--keep-marker")[0]), (0, 0))
+        self.assertFalse(marker.exists())
+
+        self.assertEqual(self.lint("--all")[0], 0)
+        head = subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=self.tree, text=True)
+        self.assertEqual(marker.read_text(), head)
 
     def test_a_changed_header_selects_its_source(self) -> None:
         self.write("exporter/a.h", "#pragma once\n")
         for name in "ab":
             self.write(f"exporter/{name}.cc", f"int wrong_name_{name}();\n")
-        self.release()
+        self.mark_as_linted()
         self.write("exporter/a.h", "#pragma once\n\nint NewName();\n")
         self.assertEqual(self.lint(), (1, {("exporter/a.cc", "clang-tidy")}))
 
