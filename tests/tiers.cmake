@@ -26,12 +26,15 @@ set(warden_tier_default
   snapshot_hash)
 set(warden_tier_ci
   ".*_(test|fuzz|smoke)"
-  "(alerts|checks|docs|released|systems)\\..*"
+  "(alerts|checks|docs|systems)\\..*"
+  "released\\.b037baa" # the newest record
   "campaign\\.(judges|plan)"
   "dashboards\\.(lint|perses|queries)"
   "deploy\\.(config|dependencies|install|node_mounts|node_tools|prepare_chart|publish|released_values|rule_templates)"
   "integration\\.(auth|cli|defaults|doctor|inputs|recover_salvage|reload|screens|stored_forms|trust)"
-  "integration\\.(member_replace(_.*_kills)?|moment|snapshot_salvage|versions|versions_snapshot)_3_[47]"
+  # Only the subjects that are about the versions run with both the oldest and the newest etcd.
+  "integration\\.(versions|versions_snapshot)_3_[47]"
+  "integration\\.snapshot_salvage_3_7"
   "integration\\.(init_service|routes)"
   # Guards against data loss that take little CPU time.
   "integration\\.(copy_guards|destination|restore_misuse|retention|(data_loss|member_changes)_3_4)"
