@@ -172,6 +172,8 @@ def journey(stack: Stack) -> None:
         raise LabError(f"job {job['id']} failed: {job['error']}\n{stack.warden.log_tail()}")
     manifest = find_backup(stack.warden, job["backup_id"])
     timeline.add(f"stored backup {manifest['id']}")
+    votes = manifest["verification"]
+    timeline.add(f"{votes['agreed']} of {votes['voters']} members confirmed its hash")
 
     file = stack.state / "backups" / manifest["file"]
     status = SnapshotStatus.of(file)

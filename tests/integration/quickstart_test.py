@@ -41,12 +41,14 @@ class Quickstart(LabTest):
             "fires EtcdMemberUnreachable",
             "accepted job",
             "stored backup",
+            "2 of 3 members confirmed its hash",
             "etcdctl snapshot status",
             "etcdwarden_drill_last_result 1",
             "sees three members up",
             "all 10 keys are back",
         ):
             self.assertIn(step, done.stdout)
+        self.assertNotIn("not fully verified", done.stdout)
         self.assert_fits(done.stdout)
         self.assertEqual([], ports.busy(port + shift for port in DEFAULT_PORTS))
         self.assert_as_shipped(self.state / "quick start", shift)
