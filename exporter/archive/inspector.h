@@ -18,9 +18,9 @@ namespace warden::archive {
 
 struct Inspection {
   Coverage coverage;
-  std::vector<backup::Brief> intact_backups;     // all except those that were found damaged
-  std::vector<std::string> damaged_backups;      // one line each
-  std::size_t checked = 0;                       // segments
+  std::vector<backup::Brief> intact_backups;  // all except those that were found damaged
+  std::vector<std::string> damaged_backups;   // one line each
+  std::size_t checked = 0;                    // segments
   std::size_t unchecked = 0;
 };
 

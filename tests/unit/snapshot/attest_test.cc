@@ -75,7 +75,7 @@ TEST_F(AttestTest, ADegradedClusterIsSparedALongPauseOfItsLeader) {
   SayAll(WholeHash());
   Refuse(2, "connection reset");
   cluster_.OnHash([&](const Deadline&) { clock_.Advance(kLeaderPauseMax + Seconds(1)); });
-  ExpectVotes(Ask(AttestPolicy::kQuorum), Verdict::kUnattested, 1, 3, {"m1", "pause writes"});
+  ExpectVotes(Ask(AttestPolicy::kQuorum), Verdict::kUnattested, 1, 3, {"pause writes", "m1"});
   EXPECT_EQ(Asked(), "3 2");
 }
 
