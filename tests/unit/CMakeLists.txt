@@ -116,6 +116,7 @@ warden_test(keys_test
           keys/receipt_test.cc keys/restore_test.cc keys/restorer_test.cc keys/room_test.cc
           keys/source_test.cc
           kubernetes/decode_test.cc kubernetes/encryption_test.cc kubernetes/selector_test.cc
+          keys/large_selection_test.cc
   DEPENDS warden_keys warden_test_databases)
 
 warden_test(history_test
@@ -219,7 +220,8 @@ warden_test(machine_test
 warden_test(recovery_point_test
   SOURCES recovery_point/catalog_archive_test.cc recovery_point/catalog_test.cc
           recovery_point/other_clusters_test.cc recovery_point/recovery_point_test.cc
-          recovery_point/target_test.cc recovery_point/verify_test.cc
+          recovery_point/target_test.cc recovery_point/verify_test.cc recovery_point/backup_deletion_test.cc
+          recovery_point/change_log_bases_test.cc
   DEPENDS warden_history warden_test_databases)
 
 warden_test(restore_test
@@ -234,7 +236,7 @@ warden_test(restore_test
           restore/run/plan_test.cc restore/run/plan_text_test.cc restore/run/preflight_test.cc
           restore/run/resume_test.cc restore/run/run_test.cc restore/run/succession_test.cc
           restore/run/tool_test.cc restore/member_restore_test.cc restore/planner_test.cc
-          restore/stages_test.cc
+          restore/stages_test.cc restore/run/adopt_after_undo_test.cc
   DEPENDS warden_restore warden_test_databases)
 
 warden_test(drill_test
