@@ -58,6 +58,20 @@ std::string Resolved(const std::filesystem::path& path) {
   return error ? path.string() : resolved.string();
 }
 
+// rclone would write a file that everybody can read, under its final name from the first byte on,
+// and not sync it. `write` creates and syncs the file at the path that it gets.
+Status WriteAndRename(const std::filesystem::path& to,
+                      const std::function<Status(const std::filesystem::path&)>& write) {
+  PosixFiles files;
+  const TemporaryFile partial(files, std::filesystem::path(to).concat(kPartialSuffix));
+  WARDEN_RETURN_IF_ERROR(files.MakeDirectories(to.parent_path()));
+  // Of an upload that was cut off.
+  WARDEN_RETURN_IF_ERROR(RemoveIfThere(files, partial.path()));
+  WARDEN_RETURN_IF_ERROR(write(partial.path()));
+  WARDEN_RETURN_IF_ERROR(files.Rename(partial.path(), to));
+  return files.SyncDirectory(to.parent_path());
+}
+
 // rclone takes a number without a unit for KiB.
 std::string Bandwidth(const std::string& limit) {
   const bool is_number = std::ranges::all_of(limit, [](char c) { return c >= '0' && c <= '9'; });
@@ -154,13 +168,18 @@ Rclone::Rclone(RemoteOptions options, std::string program)
     : options_(std::move(options)), program_(std::move(program)) {}
 
 Result<Ended> Rclone::Call(std::vector<std::string> arguments, const Deadline& deadline, Sink sink,
-                           std::string_view input) const {
+                           Source input) const {
   if (!options_.bandwidth_limit.empty()) {
     arguments.push_back("--bwlimit=" + Bandwidth(options_.bandwidth_limit));
   }
   WARDEN_RETURN_IF_ERROR(PingShare(options_.remote, deadline.stop));
-  if (const RcloneOverride& fake = RcloneOverrideForTests()) return fake(arguments, sink, input);
-  return RunRclone(program_, options_, std::move(arguments), std::move(sink), deadline, input);
+  if (const RcloneOverride& fake = RcloneOverrideForTests()) {
+    std::string text;
+    if (input) WARDEN_RETURN_IF_ERROR(Pump(input, Collect(text, kAnswerBytesMax)));
+    return fake(arguments, sink, text);
+  }
+  return RunRclone(program_, options_, std::move(arguments), std::move(sink), deadline,
+                   std::move(input));
 }
 
 Result<std::string> Rclone::PathOf(const std::string& name) const {
@@ -184,26 +203,39 @@ Status Rclone::Upload(const std::filesystem::path& from, const std::string& name
   return StatusOf(*ended).WithContext(context);
 }
 
-// rclone would write a file that everybody can read, under its final name from the first byte on,
-// and not sync it.
+Status Rclone::UploadStream(Source source, std::uint64_t size_bytes, const std::string& name,
+                            const Deadline& deadline) const {
+  const std::string context = "upload " + name;
+  WARDEN_ASSIGN_OR_RETURN(const std::string to, PathOf(name).WithContext(context));
+  if (options_.remote.starts_with('/')) {
+    WARDEN_RETURN_IF_ERROR(PingShare(options_.remote, deadline.stop).WithContext(context));
+    const auto write = [source](const std::filesystem::path& partial) -> Status {
+      PosixFiles files;
+      WARDEN_ASSIGN_OR_RETURN(const auto file, files.Create(partial));
+      WARDEN_RETURN_IF_ERROR(Pump(source, [&](auto bytes) { return file->Append(bytes); }));
+      WARDEN_RETURN_IF_ERROR(file->Sync());
+      return file->Close();
+    };
+    const auto place = [to, write] { return WriteAndRename(to, write); };
+    return AccessShare(options_.remote, place, deadline).WithContext(context);
+  }
+  // Without the size, rclone may buffer the stream on the local disk. Object Lock requires a
+  // checksum in advance, which for a stream only the parts of a multipart upload have.
+  const Result<Ended> ended =
+      Call({"rcat", to, "--size=" + std::to_string(size_bytes), "--s3-upload-cutoff=0"}, deadline,
+           nullptr, std::move(source));
+  return (ended.ok() ? StatusOf(*ended) : ended.error()).WithContext(context);
+}
+
 Status Rclone::Place(const std::filesystem::path& from, const std::filesystem::path& to,
                      const Deadline& deadline) const {
-  PosixFiles files;
-  std::filesystem::path partial = to;
-  partial += kPartialSuffix;
-  WARDEN_RETURN_IF_ERROR(files.MakeDirectories(to.parent_path()));
-  // Of an upload that was cut off.
-  WARDEN_RETURN_IF_ERROR(RemoveIfThere(files, partial));
-  const std::string source = Resolved(from);
-  WARDEN_ASSIGN_OR_RETURN(const DirectoryEntry found, files.Stat(source));
-  const Status copied = Fetch(source, partial, found.size_bytes, deadline);
-  if (copied.code() == Code::kDataLoss) {
+  return WriteAndRename(to, [&](const std::filesystem::path& partial) -> Status {
+    const std::string source = Resolved(from);
+    WARDEN_ASSIGN_OR_RETURN(const DirectoryEntry found, PosixFiles().Stat(source));
+    Status copied = Fetch(source, partial, found.size_bytes, deadline);
+    if (copied.code() != Code::kDataLoss) return copied;
     return {Code::kDataLoss, "the size of " + source + " changed while the file was copied"};
-  }
-  if (!copied.ok()) return copied;
-  const TemporaryFile unless_renamed(files, partial);
-  WARDEN_RETURN_IF_ERROR(files.Rename(partial, to));
-  return files.SyncDirectory(to.parent_path());
+  });
 }
 
 Status Rclone::Fetch(const std::string& path, const std::filesystem::path& to,
@@ -374,7 +406,9 @@ Status Rclone::CallWith(const std::vector<std::string>& names, std::vector<std::
   }
   const std::string text = Join(names, "\n") + "\n";
   arguments.emplace_back("--files-from-raw=-");
-  WARDEN_ASSIGN_OR_RETURN(const Ended ended, Call(std::move(arguments), deadline, nullptr, text));
+  std::string_view unread = text;
+  const Source input = [&] { return std::as_bytes(std::span(std::exchange(unread, {}))); };
+  WARDEN_ASSIGN_OR_RETURN(const Ended ended, Call(std::move(arguments), deadline, nullptr, input));
   return StatusOf(ended);
 }
 

@@ -65,6 +65,9 @@ class Rclone {
   // one while it grows, and what is left of it after a failure.
   Status Upload(const std::filesystem::path& from, const std::string& name,
                 const Deadline& deadline) const;
+  // As Upload, from a source of exactly that size, which must own everything that it uses.
+  Status UploadStream(Source source, std::uint64_t size_bytes, const std::string& name,
+                      const Deadline& deadline) const;
   // nullopt: there is no such file, or no such directory.
   Result<std::optional<RemoteFile>> Stat(const std::string& name, const Deadline& deadline) const;
   // The files of the directory itself, without hashes; those whose size is unknown are left out. No
@@ -114,7 +117,7 @@ class Rclone {
 
  private:
   Result<Ended> Call(std::vector<std::string> arguments, const Deadline& deadline,
-                     Sink sink = nullptr, std::string_view input = {}) const;
+                     Sink sink = nullptr, Source input = {}) const;
   // Fails on a bad name or remote.
   Result<std::string> PathOf(const std::string& name) const;
   // Calls rclone with the names on its standard input.

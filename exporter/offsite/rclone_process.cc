@@ -64,18 +64,14 @@ std::vector<std::string> RcloneEnvironment(const RemoteOptions& options) {
 
 Result<Ended> RunRclone(const std::string& program, const RemoteOptions& options,
                         std::vector<std::string> arguments, Sink sink, const Deadline& deadline,
-                        std::string_view input) {
+                        Source input) {
   Command command{.argv = {program},
                   .environment = RcloneEnvironment(options),
                   .inherits_environment = false,
                   .sink = std::move(sink)};
   if (options.environment)
     command.argv = {FindProgramIn(*options.environment, program).value_or(program).string()};
-  if (!input.empty()) {
-    command.source = [&input]() -> Result<std::span<const std::byte>> {
-      return std::as_bytes(std::span(std::exchange(input, {})));
-    };
-  }
+  command.source = std::move(input);
   std::ranges::move(arguments, std::back_inserter(command.argv));
   std::ranges::move(CommonArguments(options.config_file), std::back_inserter(command.argv));
   return RunProgram(command, deadline);

@@ -11,6 +11,6 @@ namespace warden::offsite {
 
 Result<Ended> RunRclone(const std::string& program, const RemoteOptions& options,
                         std::vector<std::string> arguments, Sink sink, const Deadline& deadline,
-                        std::string_view input = {});
+                        Source input = {});
 
 }  // namespace warden::offsite
