@@ -156,16 +156,21 @@ bool DropsUnconfirmed(const HistorySummary& whole, const HistorySummary& part) {
   return lacks_last && Contains(whole, part) == Answer::kYes;
 }
 
-std::int64_t CountMissing(const HistorySummary& whole, const HistorySummary& part) {
-  if (!part.revision) return 0;
+MissingWrites CountMissing(const HistorySummary& whole, const HistorySummary& part) {
+  if (!part.revision) return {};
+  const Overlap overlap = FindOverlap(whole, part);
   std::int64_t common = whole.revision.value_or(1);
   if (whole.bump && IsSkipped(whole, part)) common = whole.bump->from.value_or(common);
-  if (const auto difference = FindOverlap(whole, part).first_difference) common = *difference - 1;
+  if (overlap.first_difference) common = *overlap.first_difference - 1;
+  // Compaction can hide where the copies diverged, so the last common revision needs evidence.
+  const bool is_exact = overlap.last_agreement.value_or(1) >= common ||
+                        (!overlap.first_difference && ContainsLog(part, whole) == Answer::kYes);
   if (part.bump && part.bump->to > common) {
     const std::int64_t before = part.bump->from.value_or(common) - common;
-    return part.reach() - part.bump->to + std::max<std::int64_t>(before, 0);
+    return {part.reach() - part.bump->to + std::max<std::int64_t>(before, 0),
+            is_exact && part.bump->from.has_value()};
   }
-  return std::max<std::int64_t>(part.reach() - common, 0);
+  return {std::max<std::int64_t>(part.reach() - common, 0), is_exact};
 }
 
 SamplePoints FindSamplePoints(const std::vector<HistorySummary>& copies, SamplePoints& done) {

@@ -55,9 +55,13 @@ Answer ContainsLog(const HistorySummary& whole, const HistorySummary& part);
 // `whole` has committed others in their place. That conclusion is wrong if `whole` was rolled back.
 bool DropsUnconfirmed(const HistorySummary& whole, const HistorySummary& part);
 
-// The number of revisions and pending writes of `part` that `whole` certainly lacks. The revisions
+struct MissingWrites {
+  std::int64_t count = 0;
+  bool is_exact = false;  // otherwise the copies may have diverged earlier than the samples show
+};
+// Counts the revisions and pending writes of `part` that `whole` certainly lacks. The revisions
 // that a restore has skipped were never written, and do not count.
-std::int64_t CountMissing(const HistorySummary& whole, const HistorySummary& part);
+MissingWrites CountMissing(const HistorySummary& whole, const HistorySummary& part);
 
 // Returns the points at which all copies must be sampled next, and adds them to `done`. Repeat the
 // call until the result is empty. Later rounds narrow down where two copies have diverged.

@@ -147,10 +147,12 @@ class Guard {
       return;
     }
     const DataCopy& shown = FindNewestLiveCopy(copy, verdicts);
-    const auto count = MayHideBump(shown) ? 0
-                                          : static_cast<std::uint64_t>(mvcc::CountMissing(
-                                                newest_.history, RequiredHistory(shown)));
-    const std::string writes = count == 0 ? "The last writes" : Count(count, "write");
+    const mvcc::MissingWrites missing =
+        MayHideBump(shown) ? mvcc::MissingWrites()
+                           : mvcc::CountMissing(newest_.history, RequiredHistory(shown));
+    const std::string count = Count(static_cast<std::uint64_t>(missing.count), "write");
+    std::string writes = missing.is_exact ? count : "At least " + count;
+    if (missing.count == 0) writes = "The last writes";
     const char* fate =
         IsAbandoned(copy) ? "did not survive an earlier restore" : "will be discarded";
     const std::string text =

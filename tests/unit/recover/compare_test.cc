@@ -35,7 +35,20 @@ TEST(Compare, ComparesRecordsRatherThanRevisions) {
   EXPECT_EQ(Compare(BackupOf({}), BackupOf(all)), Relation::kBehind);
   const mvcc::HistorySummary other = BackupOf(Continue(First(all, 4), 100, 6));
   EXPECT_EQ(Compare(BackupOf(all), other), Relation::kDiverged);
-  EXPECT_EQ(mvcc::CountMissing(BackupOf(all), other), 6);
+  EXPECT_EQ(mvcc::CountMissing(BackupOf(all), other).count, 6);
+}
+
+TEST(Compare, ACountOfLostWritesIsExactOrALowerBound) {
+  const Writes old = Continue({}, 1, 30);
+  for (std::size_t shared = 0; shared <= old.size(); shared += 5) {
+    const Writes current = Continue(First(old, shared), 100, 40);
+    for (const bool is_compacted : {false, true}) {
+      const auto missing = mvcc::CountMissing(BackupOf(old), BackupOf(current, is_compacted));
+      EXPECT_LE(missing.count, 40) << shared;
+      EXPECT_TRUE(missing.count == 40 || !missing.is_exact) << shared;
+      EXPECT_TRUE(missing.is_exact || is_compacted) << shared;
+    }
+  }
 }
 
 TEST(Compare, IsUnknownWithoutACommonRecordOrEntry) {
@@ -55,8 +68,8 @@ TEST(Compare, AccountsForARevisionBump) {
   raised.revision = 1003;
   raised.bump = {.from = 5, .to = 1000};
   EXPECT_EQ(Compare(raised, BackupOf(all)), Relation::kDiverged);
-  EXPECT_EQ(mvcc::CountMissing(raised, BackupOf(all)), 6);
-  EXPECT_EQ(mvcc::CountMissing(BackupOf(First(all, 2)), raised), 5);
+  EXPECT_EQ(mvcc::CountMissing(raised, BackupOf(all)).count, 6);
+  EXPECT_EQ(mvcc::CountMissing(BackupOf(First(all, 2)), raised).count, 5);
 }
 
 TEST(Compare, FindsWhereTwoLongHistoriesDivergeInFewRounds) {
@@ -73,7 +86,7 @@ TEST(Compare, FindsWhereTwoLongHistoriesDivergeInFewRounds) {
         copies[1].samples.Add({{{{revision, 0}, revision > kBranch ? 1U : 0U}}, {}});
     }
   }
-  EXPECT_EQ(mvcc::CountMissing(copies[0], copies[1]), 700'000 - kBranch);
+  EXPECT_EQ(mvcc::CountMissing(copies[0], copies[1]).count, 700'000 - kBranch);
   EXPECT_LE(rounds, 25);
 }
 
