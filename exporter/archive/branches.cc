@@ -1,14 +1,15 @@
 #include "exporter/archive/branches.h"
 
 #include <algorithm>
+#include <iterator>
+#include <set>
 
 namespace warden::archive {
 namespace {
 
-// Two concurrent writers upload their records at different times, up to this far apart.
-constexpr Seconds kRecordDelay{120};
+// The record of an idle chain is uploaded every five minutes, and may take two more to arrive.
+constexpr Seconds kRecordDelay{420};
 constexpr Seconds kFirstBackupLead{60};
-constexpr Seconds kOverlapMin{5};
 
 // A chain and all of its successors.
 struct ChainLine {
@@ -33,21 +34,26 @@ ChainLine FollowLine(const ArchiveListing& listing, const Chain& first,
   return line;
 }
 
-}  // namespace
-
-bool CloneBranch::MayHave(const backup::Brief& backup) const {
-  return backup.cluster_id == cluster_id && backup.revision > shared_revision &&
-         backup.created > from - kFirstBackupLead && backup.created < to + kRecordDelay;
+ArchiveListing TakeChains(ArchiveListing& listing, const std::set<std::string>& ids) {
+  const auto has_chain = [&](const Chain& each) { return ids.contains(each.id); };
+  const auto has_segment = [&](const SegmentFile& each) { return ids.contains(each.chain); };
+  ArchiveListing taken;
+  std::ranges::copy_if(listing.chains, std::back_inserter(taken.chains), has_chain);
+  std::ranges::copy_if(listing.segments, std::back_inserter(taken.segments), has_segment);
+  std::erase_if(listing.chains, has_chain);
+  std::erase_if(listing.segments, has_segment);
+  return taken;
 }
 
-std::vector<CloneBranch> FindCloneBranches(const ArchiveListing& listing,
-                                           const std::set<std::string>& own,
-                                           const Eras::SegmentReader& read) {
+}  // namespace
+
+std::vector<CloneBranch> SplitOffBranches(ArchiveListing& listing,
+                                          const Eras::SegmentReader& read) {
   std::vector<CloneBranch> branches;
+  std::vector<std::set<std::string>> chains_by_branch;
   std::set<std::string> branch_chains;
   for (auto later = listing.chains.begin(); later != listing.chains.end(); ++later) {
-    if (own.contains(later->id) || branch_chains.contains(later->id) || later->writer.empty())
-      continue;
+    if (branch_chains.contains(later->id) || later->writer.empty()) continue;
     ChainLine line = FollowLine(listing, *later, branch_chains);
     std::set<std::string> others = branch_chains;
     others.insert(line.chains.begin(), line.chains.end());
@@ -60,18 +66,35 @@ std::vector<CloneBranch> FindCloneBranches(const ArchiveListing& listing,
                mvcc::RanDuring(chain.lifetime(), {later->begun(), line.last_seen}, kOverlapMin);
       };
       return !original.is_abandoned && std::ranges::any_of(listing.chains, ran_alongside) &&
-             original.last_seen + kRecordDelay > line.last_seen &&
              HasOtherHistory(listing, read, earlier, *later);
     });
     if (!is_branch) continue;
     branch_chains = std::move(others);
-    branches.push_back({.cluster_id = later->cluster_id,
-                        .shared_revision = later->follows.empty() ? 0 : later->lowest_base(),
-                        .from = later->begun(),
-                        .to = std::max(line.last_seen, later->begun()),
-                        .chains = std::move(line.chains)});
+    branches.push_back({.from = later->begun(), .to = std::max(line.last_seen, later->begun())});
+    chains_by_branch.push_back(std::move(line.chains));
   }
+  for (std::size_t i = 0; i < branches.size(); ++i)
+    branches[i].listing = TakeChains(listing, chains_by_branch[i]);
   return branches;
+}
+
+std::optional<std::size_t> FindLine(const ArchiveListing& trunk,
+                                    const std::vector<CloneBranch>& branches,
+                                    const backup::Brief& backup, const std::string& writer) {
+  std::vector<WallTime> ends(branches.size() + 1, WallTime::min());  // of the lines that had begun
+  for (std::size_t line = 0; line < ends.size(); ++line) {
+    if (line > 0 && backup.created < branches[line - 1].from - kFirstBackupLead) continue;
+    for (const Chain& chain : (line == 0 ? trunk : branches[line - 1].listing).chains) {
+      if (chain.proven_by == backup.id || (!writer.empty() && chain.writer == writer)) return line;
+      if (chain.cluster_id != backup.cluster_id) continue;
+      ends[line] = std::max({ends[line], chain.covered, chain.begun()});
+    }
+  }
+  // Earlier versions and `backup take` leave no such link, so only the time can rule out a line.
+  const auto last = std::ranges::max_element(ends);
+  const auto was_running = [&](WallTime end) { return end > backup.created - kRecordDelay; };
+  if (std::ranges::count_if(ends, was_running) > 1) return std::nullopt;
+  return static_cast<std::size_t>(last - ends.begin());
 }
 
 }  // namespace warden::archive

@@ -1,13 +1,13 @@
-// Detects archives that were uploaded by a clone of a host.
+// Separates the archives of hosts that recorded different histories at the same time.
 //
 // For example, a production VM is cloned for a test. The clone has the same cluster ID, signing
 // keys and destination, so the destination receives two different histories for the same hours. The
-// one that started later and did not outlive the other is a branch, which readers exclude and
-// report.
+// chains of the one that started later form a branch, and all other chains form the trunk. Nothing
+// here tells which of the two is production.
 #pragma once
 
-#include <cstdint>
-#include <set>
+#include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,21 +16,22 @@
 
 namespace warden::archive {
 
+// Two histories ran concurrently if they overlap by more than this.
+inline constexpr Seconds kOverlapMin{5};
+
 struct CloneBranch {
-  std::uint64_t cluster_id = 0;
-  std::int64_t shared_revision = 0;  // both histories have the revisions up to this one
   WallTime from{};
   WallTime to{};
-  std::set<std::string> chains = {};
-
-  // Whether the backup may come from the clone. Manifests do not identify their timeline, so this
-  // also matches the original's backups from the same time.
-  bool MayHave(const backup::Brief& backup) const;
+  ArchiveListing listing = {};
 };
 
-// `own` holds the IDs of this host's chains, which are never treated as a branch.
-std::vector<CloneBranch> FindCloneBranches(const ArchiveListing& listing,
-                                           const std::set<std::string>& own,
-                                           const Eras::SegmentReader& read);
+// Moves the chains and segments of every branch out of `listing`, which leaves the trunk.
+std::vector<CloneBranch> SplitOffBranches(ArchiveListing& listing, const Eras::SegmentReader& read);
+
+// Returns the line that a backup belongs to: 0 for the trunk, or N for the Nth branch. `writer` is
+// from its manifest. Returns nullopt if several lines were running and none is known to have it.
+std::optional<std::size_t> FindLine(const ArchiveListing& trunk,
+                                    const std::vector<CloneBranch>& branches,
+                                    const backup::Brief& backup, const std::string& writer);
 
 }  // namespace warden::archive

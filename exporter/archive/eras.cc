@@ -29,6 +29,19 @@ mvcc::HistorySummary SampleSegment(const Result<Segment>& segment, std::int64_t 
   return summary;
 }
 
+// What the chains' records show if their segments cannot be compared, as without the private key.
+bool RecordsDiverge(const ArchiveListing& listing, const Chain& earlier, const Chain& later) {
+  const bool has_gone_back = later.begun() > earlier.covered && later.covered > later.begun() &&
+                             later.covered_revision < earlier.covered_revision;
+  if (has_gone_back || later.follows.empty()) return has_gone_back;
+  // A host was cloned or rolled back if two chains continue from the same revision of one chain.
+  const bool has_same_origin =
+      earlier.id == later.follows || earlier.follows == later.follows ||
+      std::ranges::count(listing.ListFollowed(earlier), later.follows, &Chain::id) > 0;
+  return has_same_origin &&
+         std::min(listing.NewestOf(earlier), listing.NewestOf(later)) > later.lowest_base();
+}
+
 }  // namespace
 
 // The chains can have the same revisions up to the backup that was restored, so the newest common
@@ -46,9 +59,11 @@ bool HasOtherHistory(const ArchiveListing& listing, const Eras::SegmentReader& r
   const std::int64_t common = std::min(listing.NewestOf(earlier), listing.NewestOf(later));
   const SegmentFile* one = SegmentWith(listing.SegmentsOf(earlier), common);
   const SegmentFile* other = SegmentWith(listing.SegmentsOf(later), common);
-  if (one == nullptr || other == nullptr) return false;
+  if (one == nullptr || other == nullptr) return RecordsDiverge(listing, earlier, later);
   const mvcc::HistorySummary before = SampleSegment(read(*one), common);
-  return mvcc::HasSameRecords(before, SampleSegment(read(*other), common)) == mvcc::Answer::kNo;
+  const mvcc::Answer is_same = mvcc::HasSameRecords(before, SampleSegment(read(*other), common));
+  if (is_same == mvcc::Answer::kUnknown) return RecordsDiverge(listing, earlier, later);
+  return is_same == mvcc::Answer::kNo;
 }
 
 Eras Eras::Find(const ArchiveListing& listing, const SegmentReader& read) {

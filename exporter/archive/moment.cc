@@ -1,6 +1,7 @@
 #include "exporter/archive/moment.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "exporter/archive/moment_text.h"
@@ -24,9 +25,10 @@ void FindLaterLives(const History& history, const FoundMoment& found, LeaseTrack
 }
 
 // The bases of the era with this revision or an earlier one, the highest revision first. Offloaded
-// backups come last, because they need a download and perhaps a key.
+// backups come last, because they need a download and perhaps a key. Otherwise `named` comes first,
+// because the replay then verifies that the changes continue it.
 std::vector<const backup::Brief*> BasesBefore(const MomentSources& sources, const Era& era,
-                                              std::int64_t revision) {
+                                              std::int64_t revision, const backup::Brief* named) {
   std::vector<const backup::Brief*> bases;
   for (const backup::Brief& backup : sources.backups) {
     if (IsOriginalBackup(backup) && *backup.revision <= revision &&
@@ -34,19 +36,19 @@ std::vector<const backup::Brief*> BasesBefore(const MomentSources& sources, cons
       bases.push_back(&backup);
     }
   }
-  std::ranges::stable_sort(bases, std::greater(), [](const backup::Brief* backup) {
-    return std::pair(CanBeBase(*backup), *backup->revision);
+  std::ranges::stable_sort(bases, std::greater(), [&](const backup::Brief* backup) {
+    return std::tuple(CanBeBase(*backup), backup == named, *backup->revision);
   });
   return bases;
 }
 
 // Replays up to `last`, from the newest intact base that leads at least to `least`.
 Result<FoundMoment> ReplayFromAny(const MomentSources& sources, const Era& era, std::int64_t least,
-                                  std::int64_t last) {
+                                  std::int64_t last, const backup::Brief* named) {
   const History history(sources.archive, era);
   Findings passed;
   Status failure(Code::kNotFound, "no backup or archive covers this recovery point");
-  const std::vector<const backup::Brief*> bases = BasesBefore(sources, era, least);
+  const std::vector<const backup::Brief*> bases = BasesBefore(sources, era, least, named);
   for (const backup::Brief* backup : bases) {
     if (history.Reach(*backup->revision) < least) continue;
     Result<Base> base = sources.open(*backup);
@@ -76,9 +78,9 @@ Result<FoundMoment> ReplayFromAny(const MomentSources& sources, const Era& era, 
   return failure;
 }
 
-// A later backup can have the revision in the history of its keys.
+// A later backup can have the revision in the history of its keys. `only` may be null.
 Result<FoundMoment> FindWithinBackup(const MomentSources& sources, const Era& era,
-                                     std::int64_t revision) {
+                                     std::int64_t revision, const backup::Brief* only) {
   std::vector<const backup::Brief*> backups;
   backups.reserve(sources.backups.size());
   for (const backup::Brief& each : sources.backups) backups.push_back(&each);
@@ -86,6 +88,7 @@ Result<FoundMoment> FindWithinBackup(const MomentSources& sources, const Era& er
   std::ranges::stable_sort(backups, std::greater(),
                            [](const auto* each) { return CanBeBase(*each); });
   for (const backup::Brief* backup : backups) {
+    if (only != nullptr && backup != only) continue;
     if (!IsOriginalBackup(*backup) || *backup->revision <= revision) continue;
     const auto compacted = backup->compact_revision;
     if (!compacted || *compacted > revision || sources.archive.EraOf(*backup) != era) continue;
@@ -100,23 +103,33 @@ Result<FoundMoment> FindWithinBackup(const MomentSources& sources, const Era& er
   return Status(Code::kNotFound, "no backup has this state");
 }
 
-Result<FoundMoment> FindInEra(const MomentSources& sources, const Era& era, std::int64_t revision) {
-  Result<FoundMoment> found = ReplayFromAny(sources, era, revision, revision);
+Result<FoundMoment> FindInEra(const MomentSources& sources, const Era& era, std::int64_t revision,
+                              const backup::Brief* named) {
+  if (named != nullptr) {
+    Result<FoundMoment> own = FindWithinBackup(sources, era, revision, named);
+    if (own.status().code() != Code::kNotFound) return own;
+  }
+  Result<FoundMoment> found = ReplayFromAny(sources, era, revision, revision, named);
   if (found.ok() || !IsFaultOfFile(found.error())) return found;
-  Result<FoundMoment> within = FindWithinBackup(sources, era, revision);
+  Result<FoundMoment> within = FindWithinBackup(sources, era, revision, nullptr);
   return within.status().code() == Code::kNotFound ? found : within;
 }
 
-Result<FoundMoment> FindByTime(const MomentSources& sources, WallTime time) {
+Result<FoundMoment> FindByTime(const MomentSources& sources, WallTime time,
+                               const backup::Brief* named) {
+  std::optional<Era> era;
+  if (named != nullptr) era = sources.archive.EraOf(*named);
   WARDEN_ASSIGN_OR_RETURN(const RevisionAt at,
-                          FindRevisionAt(sources.archive, sources.backups, time));
-  WARDEN_ASSIGN_OR_RETURN(FoundMoment found, FindInEra(sources, at.era, at.revision));
+                          FindRevisionAt(sources.archive, sources.backups, time, era));
+  WARDEN_ASSIGN_OR_RETURN(FoundMoment found, FindInEra(sources, at.era, at.revision, named));
   RemarkOnTime(at, time, found.remarks);
   return found;
 }
 
 // After a restore, the cluster had some revisions twice: the latest are meant.
-Result<FoundMoment> FindByRevision(const MomentSources& sources, std::int64_t revision) {
+Result<FoundMoment> FindByRevision(const MomentSources& sources, std::int64_t revision,
+                                   const backup::Brief* named) {
+  if (named != nullptr) return FindInEra(sources, sources.archive.EraOf(*named), revision, named);
   std::vector<Era> eras;
   // A backup that is dated in the future must not put an earlier history first.
   if (const backup::Brief* latest = FindLatestBase(sources.backups, sources.now)) {
@@ -129,7 +142,7 @@ Result<FoundMoment> FindByRevision(const MomentSources& sources, std::int64_t re
   Result<FoundMoment> found =
       Status(Code::kNotFound, "no backup or archive covers this recovery point");
   for (const Era& era : eras) {
-    found = FindInEra(sources, era, revision);
+    found = FindInEra(sources, era, revision, nullptr);
     if (found.ok()) RemarkOnOtherHistories(sources, *found);
     // If this history has had the revision, the same number of an earlier history is not meant.
     const bool has_had = std::ranges::any_of(sources.archive.listing().chains, [&](const Chain& c) {
@@ -153,18 +166,18 @@ bool ArrivedBefore(const ArchiveReader& archive, std::int64_t revision, WallTime
   });
 }
 
-Result<FoundMoment> FindNewest(const MomentSources& sources) {
-  const backup::Brief* latest = FindLatestBase(sources.backups, sources.now);
-  if (latest == nullptr) return Status(Code::kNotFound, "there is no verified backup");
-  const Era era = sources.archive.EraOf(*latest);
-  const std::size_t members = sources.load(*latest).value_or(backup::Manifest()).members.size();
-  const bool is_abandoned =
-      AreLaterChangesAbandoned(sources.archive, *latest, members, sources.now);
-  WARDEN_ASSIGN_OR_RETURN(FoundMoment found,
-                          ReplayFromAny(sources, era, *latest->revision,
-                                        is_abandoned ? *latest->revision : kEndOfArchive));
-  RemarkOnNewest(sources, is_abandoned, found);
-  return found;
+Result<FoundMoment> FindEnd(const MomentSources& sources, const backup::Brief* named) {
+  const backup::Brief* base =
+      named != nullptr ? named : FindLatestBase(sources.backups, sources.now);
+  if (base == nullptr) return Status(Code::kNotFound, "there is no verified backup");
+  return ReplayFromAny(sources, sources.archive.EraOf(*base), *base->revision, kEndOfArchive, base);
+}
+
+// Rounded up, so that the printed time is not before the last change.
+WallTime FindLastKnownTime(const ArchiveReader& archive, const FoundMoment& found) {
+  const EraEnd end = FindEraEnd(archive, archive.EraOf(found.base.manifest));
+  return std::chrono::ceil<Milliseconds>(
+      end.revision == found.revision ? std::max(found.time, end.time) : found.time);
 }
 
 }  // namespace
@@ -207,19 +220,18 @@ Result<FoundMoment> Replay(const ArchiveReader& archive, Base base, std::int64_t
   return found;
 }
 
-bool AreLaterChangesAbandoned(const ArchiveReader& archive, const backup::Brief& backup,
-                              std::size_t members, WallTime now) {
-  const Era era = archive.EraOf(backup);
-  if (archive.eras().IsAbandoned(era)) return true;
-  // The cluster was restored while the archive did not follow it if a later backup has an earlier
-  // revision. But a member that is behind, or a clock that was set back, would look the same.
+bool IsKnownCurrent(const backup::Manifest& backup) {
   constexpr int kConfirmedByQuorum = 3;
-  const bool is_current = backup.verification_level >= kConfirmedByQuorum || members == 1;
+  return backup.verification_level >= kConfirmedByQuorum || backup.members.size() == 1;
+}
+
+bool IsBehindArchive(const ArchiveReader& archive, const backup::Manifest& backup, WallTime now) {
+  // A member that is behind, or a clock that was set back, would look like a rollback.
   const bool is_clock_steady = std::ranges::none_of(archive.listing().chains, [](const Chain& c) {
     return std::ranges::any_of(c.periods, [](const Period& each) { return each.clock_step < 0; });
   });
-  if (!is_current || !is_clock_steady || backup.IsFromFuture(now)) return false;
-  const EraEnd end = FindEraEnd(archive, era);
+  if (!IsKnownCurrent(backup) || !is_clock_steady || backup.IsFromFuture(now)) return false;
+  const EraEnd end = FindEraEnd(archive, archive.EraOf(backup));
   return end.revision > *backup.revision && end.time < backup.started &&
          ArrivedBefore(archive, end.revision, backup.started);
 }
@@ -236,11 +248,18 @@ const backup::Brief* FindLatestBase(const std::vector<backup::Brief>& backups, W
 
 Result<FoundMoment> FindMoment(const MomentSources& sources, const Moment& moment) {
   const Status& refusal = sources.archive.refusal();
-  Result<FoundMoment> found = moment.time       ? FindByTime(sources, *moment.time)
-                              : moment.revision ? FindByRevision(sources, *moment.revision)
-                                                : FindNewest(sources);
+  const auto listed = std::ranges::find(sources.backups, moment.backup_id, &backup::Brief::id);
+  const backup::Brief* named = listed == sources.backups.end() ? nullptr : &*listed;
+  if (!moment.backup_id.empty() && (named == nullptr || !named->revision)) {
+    return Status(Code::kNotFound, "backup " + moment.backup_id + " was not found");
+  }
+  Result<FoundMoment> found = moment.time       ? FindByTime(sources, *moment.time, named)
+                              : moment.revision ? FindByRevision(sources, *moment.revision, named)
+                                                : FindEnd(sources, named);
   if (found.status().code() == Code::kNotFound && !refusal.ok()) return refusal;
   if (!found.ok()) return ExplainMissingState(sources, moment, found.error());
+  found->as_of = moment.time.value_or(FindLastKnownTime(sources.archive, *found));
+  if (!moment.time && !moment.revision) RemarkOnEnd(sources, *found);
   if (!refusal.ok() && !moment.time && !moment.revision) {
     found->remarks.push_back({.severity = Severity::kWarning,
                               .subject = "archive",

@@ -22,6 +22,9 @@ namespace warden::archive {
 struct Moment {
   std::optional<std::int64_t> revision = {};
   std::optional<WallTime> time = {};
+  // A backup on the wanted timeline, which is tried first. If empty, the newest timeline that has
+  // the state is used.
+  std::string backup_id = {};
 };
 
 // A state that the archive has.
@@ -30,7 +33,8 @@ struct FoundMoment {
   Position position;  // of the base
   // Below the position if only the base has the revision, in the history of its keys.
   std::int64_t revision = 0;
-  WallTime time{};          // when the archive learnt of the revision
+  WallTime time{};   // when the archive learnt of the revision
+  WallTime as_of{};  // the wanted time, or else the last at which the state is known to be current
   std::uint64_t bytes = 0;  // of the changes between the base and the revision
   RestoredLeases leases = {};
   Status obstacle = {};       // why a replay to the end has not reached later revisions
@@ -70,16 +74,13 @@ struct MomentSources {
   std::vector<KnownState> elsewhere = {};  // at other locations; only for the error message
 };
 
-// Whether a restore has abandoned the changes that the archive has after the backup. `members`
-// is the size of its cluster, or 0 if unknown.
-bool AreLaterChangesAbandoned(const ArchiveReader& archive, const backup::Brief& backup,
-                              std::size_t members, WallTime now);
-inline bool AreLaterChangesAbandoned(const ArchiveReader& archive, const backup::Manifest& backup,
-                                     WallTime now) {
-  return AreLaterChangesAbandoned(archive, backup::Brief::Of(backup), backup.members.size(), now);
-}
+// Whether the backup cannot come from a member that was behind.
+bool IsKnownCurrent(const backup::Manifest& backup);
+// Whether the archive had passed the backup's revision before the backup began. The cluster was
+// then rolled back while the archive did not follow it.
+bool IsBehindArchive(const ArchiveReader& archive, const backup::Manifest& backup, WallTime now);
 
-// The base that "latest" begins with; nullptr: there is none.
+// The newest original backup, preferably not dated in the future; nullptr if there is none.
 const backup::Brief* FindLatestBase(const std::vector<backup::Brief>& backups, WallTime now);
 
 // Finds exactly the wanted state. An error names the nearest states. kDataLoss: a file is damaged

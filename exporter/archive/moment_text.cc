@@ -36,15 +36,6 @@ std::vector<KnownState> StatesOf(const Coverage& coverage,
   return states;
 }
 
-// Returns the last chain of the most recently abandoned timeline, or nullptr.
-const Chain* FindAbandonedChain(const ArchiveReader& archive) {
-  const std::vector<Chain>& chains = archive.listing().chains;
-  const auto found = std::find_if(chains.rbegin(), chains.rend(), [&](const Chain& chain) {
-    return archive.eras().IsAbandoned(archive.eras().Of(chain));
-  });
-  return found == chains.rend() ? nullptr : &*found;
-}
-
 }  // namespace
 
 EraEnd FindEraEnd(const ArchiveReader& archive, const Era& era) {
@@ -133,28 +124,15 @@ void RemarkOnOtherHistories(const MomentSources& sources, FoundMoment& found) {
   }
 }
 
-void RemarkOnNewest(const MomentSources& sources, bool is_abandoned, FoundMoment& found) {
+void RemarkOnEnd(const MomentSources& sources, FoundMoment& found) {
   const ArchiveReader& archive = sources.archive;
   const Era era = archive.EraOf(found.base.manifest);
   const EraEnd end = FindEraEnd(archive, era);
-  // Rounded up, so that the printed time is not before the last change.
-  const WallTime time = std::chrono::ceil<Milliseconds>(
-      end.revision == found.revision ? std::max(found.time, end.covered) : found.time);
   found.remarks.push_back({.severity = Severity::kNote,
                            .subject = "state",
                            .found = "\"latest\" is revision " + std::to_string(found.revision) +
-                                    ", the state of " + FormatTime(time) + " (" +
-                                    Relative(time, sources.now) + ")"});
-  const Chain* chain = FindAbandonedChain(archive);
-  if (is_abandoned || chain != nullptr) {
-    const EraEnd lost = is_abandoned ? end : FindEraEnd(archive, archive.eras().Of(*chain));
-    found.remarks.push_back(RiskOf(
-        "history", "the cluster was restored or lost its data after " + FormatTime(lost.time) +
-                       ". The archive has the earlier timeline up to revision " +
-                       std::to_string(lost.revision) + "; to restore its end, add --at-time " +
-                       FormatTime(lost.time)));
-  }
-  if (is_abandoned) return;
+                                    ", the state of " + FormatTime(found.as_of) + " (" +
+                                    Relative(found.as_of, sources.now) + ")"});
   const std::optional<Hole> hole = FindHoleAfter(archive, era, found.revision);
   const std::int64_t newest = std::max(end.revision, hole ? hole->last : 0);
   if (newest <= found.revision) return;

@@ -18,9 +18,8 @@ std::vector<KnownState> ListStates(const ArchiveReader& archive,
 void RemarkOnTime(const RevisionAt& at, WallTime time, Findings& notes);
 // Warns if the same revision also exists on another timeline.
 void RemarkOnOtherHistories(const MomentSources& sources, FoundMoment& found);
-// Notes how old "latest" is, and which later changes it lacks. `is_abandoned` means that the
-// cluster has left the timeline that follows the base.
-void RemarkOnNewest(const MomentSources& sources, bool is_abandoned, FoundMoment& found);
+// Notes how old the end of a timeline is, and which later changes cannot be restored.
+void RemarkOnEnd(const MomentSources& sources, FoundMoment& found);
 // Warns about unknown lease TTLs, a chain whose quarantine state is unknown, and settings that
 // changed after the base.
 void AddRisks(const MomentSources& sources, FoundMoment& found);

@@ -55,16 +55,18 @@ Result<ArchiveReader> ArchiveReader::Open(const ArchiveStore* local, RemoteArchi
   if (local != nullptr) WARDEN_RETURN_IF_ERROR(reader.ListLocal());
   if (remote != nullptr) WARDEN_RETURN_IF_ERROR(reader.AddRemote());
   const auto read = [&reader](const SegmentFile& file) { return reader.Read(file); };
-  if (remote != nullptr)
-    reader.branches_ = FindCloneBranches(reader.listing_, reader.local_chains_, read);
-  for (const CloneBranch& branch : reader.branches_) {
-    std::erase_if(reader.listing_.chains,
-                  [&](const Chain& each) { return branch.chains.contains(each.id); });
-    std::erase_if(reader.listing_.segments,
-                  [&](const SegmentFile& each) { return branch.chains.contains(each.chain); });
-  }
+  if (remote != nullptr) reader.branches_ = SplitOffBranches(reader.listing_, read);
   reader.eras_ = Eras::Find(reader.listing_, read);
   reader.provenance_ = {};
+  return reader;
+}
+
+ArchiveReader ArchiveReader::OfLine(std::size_t line) const {
+  ArchiveReader reader = *this;
+  if (line == 0 || line > branches_.size()) return reader;
+  reader.listing_ = branches_[line - 1].listing;
+  reader.branches_.clear();
+  reader.eras_ = Eras::Find(reader.listing_, [&](const SegmentFile& file) { return Read(file); });
   return reader;
 }
 

@@ -52,8 +52,10 @@ class ArchiveReader {
   Era EraOf(const backup::Brief& backup) const {
     return eras_.At(backup.cluster_id, backup.created);
   }
-  // Histories uploaded by clones. Their chains are excluded from listing().
+  // Histories that ran beside the trunk. Their chains are excluded from listing().
   const std::vector<CloneBranch>& branches() const { return branches_; }
+  // Returns a reader of one line, numbered as by FindLine().
+  ArchiveReader OfLine(std::size_t line) const;
   const Provenance& provenance() const { return provenance_; }
   // Set if a remote chain is unusable because its cluster ID could not be determined.
   const Status& refusal() const { return refusal_; }

@@ -43,9 +43,12 @@ struct Boundary {
 };
 
 // Returns the periods that contain the time, or else those that precede it, newest chain first.
-std::vector<Candidate> FindCandidates(const ArchiveListing& listing, WallTime time) {
+std::vector<Candidate> FindCandidates(const ArchiveReader& archive, WallTime time,
+                                      const std::optional<Era>& era) {
+  const ArchiveListing& listing = archive.listing();
   std::vector<Candidate> found;
   for (auto chain = listing.chains.rbegin(); chain != listing.chains.rend(); ++chain) {
+    if (era && archive.eras().Of(*chain) != era) continue;
     for (std::size_t i = 0; i < chain->periods.size(); ++i) {
       const Period& period = chain->periods[i];
       const Period* next = i + 1 < chain->periods.size() ? &chain->periods[i + 1] : nullptr;
@@ -201,8 +204,9 @@ Result<std::int64_t> SearchPeriod(const ArchiveReader& archive,
 }  // namespace
 
 Result<RevisionAt> FindRevisionAt(const ArchiveReader& archive,
-                                  const std::vector<backup::Brief>& backups, WallTime time) {
-  const std::vector<Candidate> candidates = FindCandidates(archive.listing(), time);
+                                  const std::vector<backup::Brief>& backups, WallTime time,
+                                  const std::optional<Era>& era) {
+  const std::vector<Candidate> candidates = FindCandidates(archive, time, era);
   WARDEN_RETURN_IF_ERROR(CheckUnambiguous(candidates));
   Status failure(Code::kNotFound, "the archive does not cover this time");
   for (const Candidate& candidate : candidates) {

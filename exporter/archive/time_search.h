@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,8 +21,9 @@ struct RevisionAt {
 
 // Bisects the segments. Returns kNotFound if the archive does not cover the time, and
 // kFailedPrecondition if the time is ambiguous or quarantined. Other errors come from
-// ArchiveReader::Read().
+// ArchiveReader::Read(). With `era`, the chains of other eras are ignored.
 Result<RevisionAt> FindRevisionAt(const ArchiveReader& archive,
-                                  const std::vector<backup::Brief>& backups, WallTime time);
+                                  const std::vector<backup::Brief>& backups, WallTime time,
+                                  const std::optional<Era>& era = {});
 
 }  // namespace warden::archive

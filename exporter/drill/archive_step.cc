@@ -50,9 +50,13 @@ Result<DrillSteps::Found> DrillSteps::GoForward() {
                                                       .deadline = deadline_,
                                                       .space = space_->request()}));
   }
-  WARDEN_ASSIGN_OR_RETURN(const archive::ArchiveReader reader,
+  WARDEN_ASSIGN_OR_RETURN(const archive::ArchiveReader whole,
                           archive::ArchiveReader::Open(remote_archive ? nullptr : &local_archive,
                                                        remote_archive.get(), keys));
+  const auto line = archive::FindLine(whole.listing(), whole.branches(), backup::Brief::Of(backup_),
+                                      backup_.writer);
+  if (!line) return Found();
+  const archive::ArchiveReader reader = whole.OfLine(*line);
   if (!reader.refusal().ok()) {
     receipt_.notes.push_back("part of the archive was not tested: " + reader.refusal().message());
   }
@@ -62,7 +66,8 @@ Result<DrillSteps::Found> DrillSteps::GoForward() {
   if (is_scheduled && !remote_archive && newest > *receipt_.revision) {
     std::random_device random;
     revision = std::uniform_int_distribution<std::int64_t>(*receipt_.revision + 1, newest)(random);
-  } else if (archive::AreLaterChangesAbandoned(reader, backup_, context_.env.clock.Now())) {
+  } else if (reader.eras().IsAbandoned(era) ||
+             archive::IsBehindArchive(reader, backup_, context_.env.clock.Now())) {
     return Found();
   }
   WARDEN_ASSIGN_OR_RETURN(archive::OpenSnapshot snapshot,

@@ -32,6 +32,7 @@ Result<StateBefore> FindEvent(ChangeLog& log, recovery_point::Request request,
                               const EventSearch& search, const kubernetes::Selector& selector,
                               const kubernetes::EncryptionKeys& encryption,
                               std::vector<std::string>& notes) {
+  request.timeline = log.timeline();
   if (search.is_for_change) {
     WARDEN_ASSIGN_OR_RETURN(const Event change, FindLastChange(log, selector, encryption));
     if (change.is_reversal && search.live_revision > 0) {

@@ -49,6 +49,8 @@ class ChangeLog {
   virtual bool is_archive() const { return false; }
   // False if the cluster was restored after the wanted period.
   bool is_latest_timeline() const { return is_latest_timeline_; }
+  // Set if the log shows one of several timelines, so that a revision alone is ambiguous.
+  const std::optional<recovery_point::Timeline>& timeline() const { return timeline_; }
   // Whether the log lacks changes of the wanted period that a destination may have.
   bool lacks_changes() const { return lacks_changes_; }
   // The revisions of the wanted period.
@@ -86,6 +88,7 @@ class ChangeLog {
   std::vector<Revisions> parts_;
   std::vector<std::string> notes_;
   Status damage_;
+  std::optional<recovery_point::Timeline> timeline_;
   bool is_latest_timeline_ = true;
   bool lacks_changes_ = false;
 };

@@ -52,14 +52,8 @@ void IdentifyMembers(std::vector<MemberFacts>& members) {
 }
 
 void BackupState::ListFields(RecordFields& fields) {
-  fields("destination", destination);
+  Timeline::ListFields(fields);
   fields("history", history);
-  fields("time", time);
-  fields("backup_id", backup_id);
-  fields("has_archive", has_archive);
-  fields("is_latest", is_latest);
-  fields("is_highest", is_highest);
-  fields("successors", successors, Presence::kAdded);
   fields("members", members);
 }
 

@@ -12,6 +12,7 @@
 #include "exporter/machine/mismatches.h"
 #include "exporter/recover/facts.h"
 #include "exporter/recover/salvage_result.h"
+#include "exporter/recovery_point/timelines.h"
 
 namespace warden::recover {
 
@@ -23,24 +24,16 @@ inline std::string NameStore(const std::string& destination, const std::string& 
   return daemon.empty() ? "this machine" : daemon;
 }
 
-// The newest recovery point of one timeline, in the backup directory or at a destination. A store
-// can have several timelines if the cluster was restored or rolled back.
-struct BackupState {
-  std::string destination;  // empty: the backup directory
+// The end of one timeline in the backup directory or at a destination, with what is needed to
+// compare it with the members' data.
+struct BackupState : recovery_point::Timeline {
   mvcc::HistorySummary history = {};
-  WallTime time{};             // the end of the archive, or else the start of the backup
-  std::string backup_id = {};  // the timeline's newest backup
-  bool has_archive = false;    // the archive has revisions after that backup
-  bool is_latest = false;      // "latest" means this state
-  bool is_highest = true;      // no later timeline in this store has reached its revision
   Members members = {};
   // The planner sets these two if its dry run cannot restore the state in full.
   Status failure = {};
   std::optional<std::int64_t> restorable = {};  // the last revision before a hole in the archive
   std::vector<std::string> destination_arguments = {};  // as in Options
   std::string daemon = {};  // the daemon that listed it, such as "pod/etcd-1"; empty for this host
-  // The clusters that replaced it. A destination knows them even if the lineage is lost.
-  std::vector<std::uint64_t> successors = {};
 
   std::string Place() const { return NameStore(destination, daemon); }
   std::int64_t revision() const { return history.revision.value_or(0); }

@@ -40,22 +40,17 @@ std::optional<DataCopy> CopyOfMember(const ClusterSurvey& survey, std::size_t in
   return copy;
 }
 
+recovery_point::ChoiceSyntax SyntaxOf(const BackupState& state) {
+  return {.has_destination = !state.destination_arguments.empty()};
+}
+
 DataCopy CopyOfState(const BackupState& state, std::size_t index) {
-  const RestoreSelector first = ListSelectors(state).front();
-  DataCopy copy{.name = state.has_archive ? "the archive" : "backup " + state.backup_id,
-                .selecting_flags = "--from " + first.source,
-                .state = index,
-                .history = state.history,
-                .members = state.members,
-                .changed = state.time};
-  if (first.revision) copy.selecting_flags = "--at-revision " + std::to_string(*first.revision);
-  if (!first.time.empty()) copy.selecting_flags = "--at-time " + first.time;
-  if (state.destination.empty()) return copy;
-  copy.name += " at " + state.destination;
-  // The user adds the choice to the same command, which rejects a repeated flag.
-  if (state.destination_arguments.empty())
-    copy.selecting_flags += " --destination " + ShellWord(state.destination);
-  return copy;
+  return {.name = state.Name(),
+          .selecting_flags = recovery_point::SelectingFlags(state, SyntaxOf(state)),
+          .state = index,
+          .history = state.history,
+          .members = state.members,
+          .changed = state.time};
 }
 
 // Only the WAL has the cluster ID. Without one, it is inferred from copies with the same member
@@ -127,13 +122,14 @@ bool IsSuccessor(const ClusterSurvey& survey, const DataCopy& later, const DataC
          (restored_earlier == nullptr || restored_earlier->at < restored->at);
 }
 
-std::vector<RestoreSelector> ListSelectors(const BackupState& state) {
-  std::vector<RestoreSelector> choices;
-  if (state.is_latest) choices.emplace_back();
-  if (state.has_archive && state.is_highest) choices.push_back({.revision = state.revision()});
-  if (state.has_archive) choices.push_back({.time = FormatTime(state.time)});
-  choices.push_back({.source = state.backup_id});
-  return choices;
+std::string DescribeChoice(const ClusterSurvey& survey, const DataCopy& copy) {
+  if (!copy.state) {
+    return "`" + copy.selecting_flags + "` (" + copy.name + " has " + copy.DescribeState(survey) +
+           ")";
+  }
+  BackupState state = survey.states[*copy.state];
+  state.restorable_revision = state.restorable.value_or(state.restorable_revision);
+  return recovery_point::DescribeChoice(state, SyntaxOf(state), survey.now);
 }
 
 }  // namespace warden::recover

@@ -35,13 +35,7 @@ std::vector<DataCopy> ListCopies(const ClusterSurvey& survey);
 // cluster has since had a quorum.
 bool IsSuccessor(const ClusterSurvey& survey, const DataCopy& later, const DataCopy& earlier);
 
-// Values for --from, --at-revision and --at-time.
-struct RestoreSelector {
-  std::string source = "latest";
-  std::optional<std::int64_t> revision = {};
-  std::string time = {};
-};
-// Returns the selectors that may restore this state, best first. The last is always its backup ID.
-std::vector<RestoreSelector> ListSelectors(const BackupState& state);
+// Returns the flags that select the copy, in backticks, and what they would restore.
+std::string DescribeChoice(const ClusterSurvey& survey, const DataCopy& copy);
 
 }  // namespace warden::recover

@@ -35,6 +35,7 @@ void ListPlanFields(restore::PlanOptions& wanted, RecordFields& fields) {
   fields("revision", wanted.source.target.revision);
   fields("time", wanted.source.target.time);
   fields("destination", wanted.source.destination);
+  fields("timeline", wanted.source.timeline);
   fields("unproven", Named{wanted.source.fetch.unproven, UnprovenName, offsite::Unproven::kAccept});
   fields("is_preview", wanted.is_preview);
   restore::PlanWishes& settings = wanted.cluster;

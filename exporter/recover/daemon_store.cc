@@ -155,7 +155,7 @@ Result<restore::Plan> DaemonStore::CreatePlan(restore::PlanOptions wanted,
       env_.progress.Note("using the backups in " + client->place() +
                          ", because another replica failed: " + failure.cause());
     }
-    if (plan.ok()) return plan;
+    if (plan.ok() || plan.error().Is(recovery_point::kTimelineInDoubt)) return plan;
     // The daemon that has the backup gives the more useful error.
     const bool is_better =
         failure.code() == Code::kNotFound && plan.error().code() != Code::kNotFound;

@@ -161,12 +161,17 @@ class Decider {
     return copy;
   }
 
-  // Whether `copy` is a later timeline than `other` in the same store. If the cluster reached
-  // revision 100, was rolled back to 50 and then reached 60, the backup at 100 does not contain the
-  // one at 60.
-  bool IsLaterTimeline(const DataCopy& copy, const DataCopy& other) const {
-    return copy.state && other.state && copy.state < other.state && copy.history.has_writes() &&
-           survey_.states[*copy.state].Place() == survey_.states[*other.state].Place() &&
+  // Whether `copy` is one of several timelines in its store, and not known to be part of the stored
+  // state `other`. If the cluster reached revision 100, was rolled back to 50 and then reached 60,
+  // the backup at 100 does not contain the one at 60.
+  bool IsOtherTimeline(const DataCopy& copy, const DataCopy& other) const {
+    if (!copy.state || !other.state || !copy.history.has_writes()) return false;
+    const BackupState& state = survey_.states[*copy.state];
+    const auto is_rival = [&](const BackupState& each) {
+      return &each != &state && each.Place() == state.Place() && each.history.has_writes();
+    };
+    return std::ranges::any_of(survey_.states, is_rival) &&
+           survey_.states[*other.state].backup_id != state.backup_id &&
            mvcc::Contains(other.history, copy.history) == mvcc::Answer::kUnknown;
   }
 
@@ -187,7 +192,7 @@ class Decider {
     for (DataCopy& copy : usable) {
       if (copy.member && !copy.history.has_writes()) continue;
       const auto has_it = [&](const DataCopy& other) {
-        return MayContain(other.history, copy.history) && !IsLaterTimeline(copy, other);
+        return MayContain(other.history, copy.history) && !IsOtherTimeline(copy, other);
       };
       if (std::ranges::any_of(newest, has_it)) continue;
       std::erase_if(newest, [&](const DataCopy& other) {
@@ -287,12 +292,8 @@ class Decider {
     }
     std::vector<std::string> choices;
     choices.reserve(offered.size());
-    for (const DataCopy& copy : offered) {
-      choices.push_back("`" + copy.selecting_flags + "` (" + copy.name + " has " +
-                        copy.DescribeState(survey_) + ")");
-    }
-    Refuse("cannot tell which data is current: " + conflict,
-           "choose a recovery source: " + Join(choices, " or "));
+    for (const DataCopy& copy : offered) choices.push_back(DescribeChoice(survey_, copy));
+    Refuse(recovery_point::AskForChoice(conflict, choices));
   }
 
   // Applies the member list. An unlisted host is left alone, unless it is meant to join: for
@@ -413,6 +414,11 @@ class Decider {
       return AskForChoice(name == newest[1].name
                               ? name + " has diverging timelines"
                               : name + " and " + newest[1].name + " have diverging timelines");
+    }
+    const recovery_point::Transitions transitions{survey_.lineage, survey_.loss};
+    if (!newest.empty() && newest[0].state &&
+        transitions.IsAfterLoss(survey_.states[newest[0].state.value()])) {
+      return AskForChoice(diagnosis::DescribeLoss(survey_.loss.value(), true).found);
     }
     const bool are_all_known = decision_.With({Condition::kUnknown, Condition::kGone}).empty();
     if (!are_all_known) {

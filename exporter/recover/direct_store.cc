@@ -4,11 +4,8 @@
 
 #include <algorithm>
 #include <deque>
-#include <map>
-#include <set>
 #include <utility>
 
-#include "exporter/archive/moment_text.h"
 #include "exporter/backup/loss_record.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
@@ -18,28 +15,24 @@
 namespace warden::recover {
 namespace {
 
-// Older timelines do not help to explain the members' current data.
-constexpr std::size_t kHistoriesMax = 3;
+// Beyond this many, old timelines do not help to explain the members' current data.
+constexpr std::size_t kOldTimelinesMax = 3;
 // If another store may have backups, a destination that does not respond in time is skipped.
 constexpr Seconds kDestinationResponseTimeout{15};
-// A rollback that the cluster has run on for this long was probably deliberate.
-constexpr Seconds kAccidentAgeMax{24 * 3600};
 constexpr const char* kDefaultBackupRoot = "/var/lib/etcd-warden";
 // A copy that is only compared must leave room for the snapshots of the recovery itself.
 constexpr std::uint64_t kFreeSpaceFactor = 4;
 
-BackupState StateOfBackup(const backup::Manifest& backup) {
-  BackupState state{.destination = {},
-                    .history = {.cluster_id = backup.cluster_id,
-                                .revision = backup.revision.value_or(backup.revision_before),
-                                .compacted = backup.CompactRevision().value_or(0),
-                                .applied_index = backup.raft_index_before},
-                    .time = backup.started,
-                    .backup_id = backup.id,
-                    .members = MembersOf(backup.members)};
-  if (backup.cluster_id == 0) state.history.cluster_id.reset();
-  state.history.member_ids = IdsOf(state.members);
-  if (!backup.is_assembled()) {
+BackupState StateOf(const recovery_point::ListedTimeline& timeline) {
+  const backup::Manifest& backup = timeline.backup;
+  BackupState state{timeline};
+  state.members = MembersOf(backup.members);
+  state.history = {.member_ids = IdsOf(state.members),
+                   .revision = timeline.last_revision,
+                   .compacted = backup.CompactRevision().value_or(0),
+                   .applied_index = backup.raft_index_before};
+  if (backup.cluster_id != 0) state.history.cluster_id = backup.cluster_id;
+  if (!backup.is_assembled() && !timeline.has_archive) {
     state.history.samples.entries = {{backup.raft_index_before, backup.raft_term}};
   }
   return state;
@@ -77,18 +70,6 @@ Result<Database> OpenAsOwner(Files& files, const Files::Path& path) {
   return Database::Open(files, path);
 }
 
-bool IsReplacedByRestore(const ClusterSurvey& survey, const BackupState& state,
-                         const BackupState& later) {
-  const std::uint64_t id = state.history.cluster_id.value_or(0);
-  const std::uint64_t later_id = later.history.cluster_id.value_or(0);
-  // A restored cluster that starts empty gets its original ID back, which looks like an undo.
-  const auto& loss = survey.loss;
-  const bool is_lost = loss && loss->before.cluster_id == id && loss->found.cluster_id == later_id;
-  if (later_id == id || is_lost) return false;
-  return survey.lineage.AreRelated(later_id, id) ||
-         std::ranges::count(state.successors, later_id) > 0;
-}
-
 // Whether the state belongs to the cluster of `others`, and none of them has reached it. A host
 // that was down during a restore can be ahead in a history that has been replaced, which does not
 // count.
@@ -98,7 +79,10 @@ bool IsAheadOfAll(const BackupState& state, const std::vector<BackupState>& othe
   bool is_related = false;
   for (const BackupState& other : others) {
     const std::uint64_t other_id = other.history.cluster_id.value_or(0);
-    const bool is_passed = other.revision() >= state.revision() || !other.successors.empty();
+    const bool is_replaced = std::ranges::any_of(others, [&](const BackupState& later) {
+      return recovery_point::IsReplacedByRestore(other, later, {});
+    });
+    const bool is_passed = other.revision() >= state.revision() || is_replaced;
     if (other_id == id && is_passed) return false;
     is_related = is_related || other_id == id || lineage.AreRelated(other_id, id);
   }
@@ -107,79 +91,39 @@ bool IsAheadOfAll(const BackupState& state, const std::vector<BackupState>& othe
 
 }  // namespace
 
-Result<std::vector<BackupState>> DirectBackupStore::ListHistories(
-    const std::string& destination, recovery_point::ArchivedStates& archive,
-    const std::vector<backup::Brief>& backups) {
-  const archive::ArchiveReader& reader = archive.reader();
-  const WallTime now = env_.clock.Now();
-  const backup::Brief* latest = archive::FindLatestBase(backups, now);
-  std::vector<const backup::Brief*> bases = {latest};
-  for (const backup::Brief& each : backups) {
-    if (&each != latest) bases.push_back(&each);
-  }
-  std::vector<BackupState> found;
-  std::set<archive::Era> seen;
-  std::map<archive::Era, std::int64_t> reached;  // the revision of each era's last state
-  for (const backup::Brief* base : bases) {
-    if (base == nullptr || !base->verified() || found.size() == kHistoriesMax) continue;
-    const archive::Era era = reader.EraOf(*base);
-    // Without an archive, only the revisions show that the cluster was rolled back.
-    const bool is_ahead = base->revision > reached[era];
-    if (seen.contains(era) && !is_ahead) continue;
-    WARDEN_ASSIGN_OR_RETURN(const backup::Manifest manifest, archive.LoadManifest(*base));
-    const bool ends_early =
-        base == latest && archive::AreLaterChangesAbandoned(reader, manifest, now);
-    // The cluster was rolled back without the archive noticing, so this backup and the archive are
-    // on different timelines.
-    const bool is_off_archive =
-        seen.contains(era) || (ends_early && !reader.eras().IsAbandoned(era));
-    if (!is_off_archive) seen.insert(era);
-    BackupState state = StateOfBackup(manifest);
-    state.destination = destination;
-    state.destination_arguments = options_.destination_arguments;
-    const archive::EraEnd end =
-        is_off_archive ? archive::EraEnd() : archive::FindEraEnd(reader, era);
-    state.has_archive = end.revision > state.revision();
-    state.is_latest = base == latest && !(ends_early && state.has_archive);
-    if (end.revision >= state.revision()) state.time = end.time;
-    if (state.has_archive) {
-      state.history.revision = end.revision;
-      state.history.samples = {};
-    }
-    state.successors = archive.SuccessorsOf(manifest.cluster_id, state.time);
-    state.is_highest = std::ranges::all_of(
-        found, [&](const BackupState& later) { return later.revision() < state.revision(); });
-    sources_.push_back({destination, is_off_archive ? nullptr : &reader, era,
-                        options_.cluster.backup->directory / Files::Path(manifest.file).filename(),
-                        &archive, manifest});
-    reached[era] = state.revision();
-    found.push_back(std::move(state));
-  }
-  return found;
-}
-
 Status DirectBackupStore::ListStore(const std::string& destination, bool has_other_place,
                                     ClusterSurvey& survey) {
   WARDEN_ASSIGN_OR_RETURN(const ActAsOwner acting, ActAsDirectoryOwner());
   recovery_point::ArchiveAccess access{
       .cluster = options_.cluster, .destination = destination, .fetch = options_.source.fetch};
+  const Files::Path& backup_dir = options_.cluster.backup.value().directory;
+  const auto transitions = recovery_point::Transitions::Load(env_.files, backup_dir);
   OpenStore& store = stores_.emplace_back();
   if (!destination.empty()) {
     WARDEN_ASSIGN_OR_RETURN(store.scratch,
                             TemporaryDirectory::Create(env_.files, ScratchDirectory()));
     access.scratch = store.scratch->path();
     access.reads_backup_dir = false;
-    access.search = offsite::CopySearch();
+    if (!transitions.loss) access.search = offsite::CopySearch();
     if (has_other_place) access.response_timeout = kDestinationResponseTimeout;
   }
   WARDEN_ASSIGN_OR_RETURN(store.archive, recovery_point::ArchivedStates::Open(access, env_));
   // The other backups stay usable, but the plan must say that it may miss the newest.
   Status newest;
-  if (destination.empty())
-    newest = CheckNewestIsReadable(env_.files, options_.cluster.backup->directory);
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Brief>* backups, store.archive->Backups());
-  WARDEN_ASSIGN_OR_RETURN(std::vector<BackupState> found,
-                          ListHistories(destination, *store.archive, *backups));
+  if (destination.empty()) newest = CheckNewestIsReadable(env_.files, backup_dir);
+  const WallTime now = env_.clock.Now();
+  WARDEN_ASSIGN_OR_RETURN(const auto timelines,
+                          recovery_point::ListTimelines(*store.archive, transitions, now));
+  std::vector<BackupState> found;
+  for (const recovery_point::ListedTimeline& each : timelines) {
+    const bool is_old = timelines.front().time - each.time > recovery_point::kOriginalAgeMax;
+    if (is_old && found.size() >= kOldTimelinesMax) continue;
+    found.push_back(StateOf(each));
+    found.back().destination_arguments = options_.destination_arguments;
+    sources_.push_back({destination, each.reader, each.era,
+                        backup_dir / Files::Path(each.backup.file).filename(), store.archive.get(),
+                        each.backup});
+  }
   const std::vector<std::string>& complaints = store.archive->complaints();
   if (found.empty() && !complaints.empty()) return Status(Code::kDataLoss, complaints.front());
   if (found.empty() && newest.ok()) survey.unusable_stores.push_back({destination});
@@ -242,14 +186,14 @@ void DirectBackupStore::AddNewerStatesOfHost(ClusterSurvey& survey) {
 
   env_.progress.Note(fmt::format("also using the backups in {}, which are newer than the copies",
                                  backup.directory.string()));
-  for (BackupState& state : found.states) {
-    const auto is_later_cluster = [&](const BackupState& other) {
-      return other.history.cluster_id != state.history.cluster_id && other.time > state.time;
-    };
-    state.is_latest = state.is_latest && std::ranges::none_of(survey.states, is_later_cluster);
-    is_latest_on_host_ = is_latest_on_host_ || state.is_latest;
-  }
-  for (BackupState& state : survey.states) state.is_latest = state.is_latest && !is_latest_on_host_;
+  ClusterSurvey copies{.members = {}, .states = survey.states, .now = found.now};
+  DropObsoleteStates(copies, {});
+  const BackupState& ahead = found.states.front();
+  is_host_ahead_ =
+      ahead.has_newest_backup && copies.states.size() == 1 &&
+      (copies.states[0].cluster_id == ahead.cluster_id || copies.states[0].time <= ahead.time);
+  for (BackupState& state : is_host_ahead_ ? survey.states : found.states)
+    state.has_newest_backup = false;
   survey.states.insert(survey.states.begin(), found.states.begin(), found.states.end());
   survey.lineage = found.lineage;
   // This host usually still has the backups that the destination's states start from.
@@ -279,16 +223,20 @@ Result<restore::Plan> DirectBackupStore::CreatePlan(restore::PlanOptions wanted,
   local.source.destination.clear();
   if (request.destination.empty()) return restore::CreatePlan(std::move(local), env_);
 
+  const auto is_final = [&](const Result<restore::Plan>& plan) {
+    return plan.ok() || plan.error().Is(recovery_point::kTimelineInDoubt) ||
+           env_.stop.stop_requested();
+  };
   const bool wants_newest = request.source == recovery_point::kLatest && !request.target.given();
-  if (wants_newest && is_latest_on_host_) {
+  if (wants_newest && is_host_ahead_ && !request.timeline) {
     Result<restore::Plan> plan = restore::CreatePlan(std::move(local), env_);
-    if (plan.ok() || env_.stop.stop_requested()) return plan;
+    if (is_final(plan)) return plan;
     env_.progress.Note("RISK the newer backups on this host are not used: " +
                        plan.error().message());
     return restore::CreatePlan(std::move(wanted), env_);
   }
   Result<restore::Plan> plan = restore::CreatePlan(std::move(wanted), env_);
-  if (plan.ok() || wants_newest || env_.stop.stop_requested()) return plan;
+  if (is_final(plan) || wants_newest) return plan;
   Result<restore::Plan> local_plan = restore::CreatePlan(std::move(local), env_);
   if (local_plan.ok()) return local_plan;
   return plan.error().WithCause(plan.error().cause() +
@@ -426,19 +374,20 @@ void DirectBackupStore::Sample(const mvcc::SamplePoints& points, BackupState& st
 }
 
 void DropObsoleteStates(ClusterSurvey& survey, const std::vector<std::uint64_t>& undone_clusters) {
+  const recovery_point::Transitions transitions{survey.lineage, survey.loss};
   std::vector<BackupState> kept;
-  for (BackupState& state : survey.states) {
+  std::vector<const BackupState*> newer;
+  for (const BackupState& state : survey.states) {
     if (std::ranges::count(undone_clusters, state.history.cluster_id) > 0) {
-      survey.undone_states.push_back(std::move(state));
+      survey.undone_states.push_back(state);
       continue;
     }
-    const bool is_past = std::ranges::any_of(kept, [&](const BackupState& later) {
-      if (later.Place() != state.Place()) return false;
-      const bool is_restored = IsReplacedByRestore(survey, state, later);
-      const bool is_old = survey.now - state.time > kAccidentAgeMax;
-      return later.history.has_writes() && (is_restored || is_old);
+    const bool is_past = std::ranges::any_of(newer, [&](const BackupState* later) {
+      return later->Place() == state.Place() && !later->is_tentative &&
+             recovery_point::IsSuperseded(state, *later, transitions, survey.now);
     });
-    if (!is_past) kept.push_back(std::move(state));
+    newer.push_back(&state);
+    if (!is_past) kept.push_back(state);
   }
   survey.states = std::move(kept);
 }

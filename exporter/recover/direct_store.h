@@ -41,7 +41,7 @@ class DirectBackupStore final : public BackupStore {
   // Where the records of a state are.
   struct Source {
     std::string destination;
-    const archive::ArchiveReader* reader = nullptr;  // nullptr if it has another timeline
+    std::shared_ptr<const archive::ArchiveReader> reader;  // null without an archive
     archive::Era era;
     Files::Path file;  // in the backup directory; missing if only a destination has the backup
     recovery_point::ArchivedStates* states = nullptr;
@@ -59,9 +59,6 @@ class DirectBackupStore final : public BackupStore {
   Status ForEachRecord(const Source& source,
                        const std::function<void(const mvcc::Record&)>& visit) const;
   Status ListStore(const std::string& destination, bool has_other_place, ClusterSurvey& survey);
-  Result<std::vector<BackupState>> ListHistories(const std::string& destination,
-                                                 recovery_point::ArchivedStates& archive,
-                                                 const std::vector<backup::Brief>& backups);
 
   const Options& options_;
   const Env& env_;
@@ -71,13 +68,13 @@ class DirectBackupStore final : public BackupStore {
   // configuration, because its index may describe another destination with the same name.
   std::unique_ptr<Options> host_options_;
   std::unique_ptr<DirectBackupStore> host_;
-  bool is_latest_on_host_ = false;
+  bool is_host_ahead_ = false;  // it continues the destination's only current timeline
   std::optional<machine::ApiServerFiles> api_server_;
 };
 
 // Removes the states that must not compete with the members' current data. States of an undone
-// restore move to `undone_states`. An earlier timeline is dropped if the same store has a later one
-// with writes, and a recorded restore replaced it or it ended more than a day ago.
+// restore move to `undone_states`. A timeline is dropped if another one in the same store has
+// superseded it (recovery_point/timelines.h).
 void DropObsoleteStates(ClusterSurvey& survey, const std::vector<std::uint64_t>& undone_clusters);
 
 }  // namespace warden::recover

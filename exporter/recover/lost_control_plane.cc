@@ -64,7 +64,7 @@ Result<host_files::VersionQuery> LostControlPlane::MakeQuery() const {
     WARDEN_ASSIGN_OR_RETURN(query.time, ParseTime(source.target.time));
   } else if (source.source.empty() || source.source == recovery_point::kLatest) {
     const std::vector<BackupState>& states = agents_.survey().states;
-    const auto latest = std::ranges::find(states, true, &BackupState::is_latest);
+    const auto latest = std::ranges::find(states, true, &BackupState::has_newest_backup);
     if (latest != states.end() && !latest->has_archive) query.time = latest->time;
   } else if (recovery_point::NamesBackup(source.source)) {
     query = {.backup = source.source};

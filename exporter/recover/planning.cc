@@ -135,7 +135,7 @@ void ExtendLatestState(const restore::Plan& plan, const mvcc::HistorySummary& sn
   const auto state = std::ranges::find_if(survey.states, [&](const BackupState& each) {
     const bool is_source =
         each.destination == options.source.destination || !options.destination_arguments.empty();
-    return each.is_latest && is_source;
+    return each.has_newest_backup && is_source;
   });
   if (state == survey.states.end() || state->history.cluster_id != snapshot.cluster_id ||
       snapshot.revision <= state->revision() ||
@@ -146,7 +146,7 @@ void ExtendLatestState(const restore::Plan& plan, const mvcc::HistorySummary& sn
   state->history.compacted = snapshot.compacted;
   state->history.samples.Add(snapshot.samples);
   state->has_archive = plan.snapshot.backup_id.empty();
-  state->time = std::max(state->time, plan.snapshot.taken.value_or(state->time));
+  if (plan.point) state->time = std::max(state->time, plan.point->time);
 }
 
 }  // namespace
@@ -273,10 +273,11 @@ Result<bool> Planner::TryStoredState() {
   const std::int64_t wanted_revision = state.restorable.value_or(state.revision());
   std::optional<std::int64_t> reached;
   Status failure;
-  for (const RestoreSelector& choice : ListSelectors(state)) {
+  // If the archive cannot be used, the timeline's newest backup may still be intact.
+  for (const bool uses_archive : {true, false}) {
     restore::PlanOptions wanted = MakePlanOptions();
-    wanted.source.source = choice.source;
-    wanted.source.target = {.revision = choice.revision, .time = choice.time};
+    wanted.source.source = uses_archive ? std::string(recovery_point::kLatest) : state.backup_id;
+    if (uses_archive) wanted.source.timeline = state;
     wanted.source.destination = state.destination;
     const Result<Database> snapshot = CreatePlan(std::move(wanted), state.daemon);
     if (!snapshot.ok()) {
@@ -287,6 +288,9 @@ Result<bool> Planner::TryStoredState() {
     if (restored.cluster_id != state.history.cluster_id.value_or(0)) continue;
     // The archive of a cluster that still has a leader may have grown since it was listed.
     if (restored.revision >= wanted_revision) {
+      if (const auto& point = plan_.value().point; point && point->time > state.time) {
+        decision_.kept.holders.front().changed = state.time = point->time;
+      }
       WARDEN_RETURN_IF_ERROR(ExamineKept(*snapshot));
       return true;
     }

@@ -326,7 +326,7 @@ Proposal MakeFactsOnlyProposal(const ClusterSurvey& survey, const Decision& deci
     if (!copy.state) continue;
     const BackupState& state = survey.states[*copy.state];
     const Row cells = DescribeCopy(survey, copy);
-    table.push_back({"backups", state.Place(), state.is_latest ? "latest" : "earlier",
+    table.push_back({"backups", state.Place(), state.has_newest_backup ? "latest" : "earlier",
                      state.has_archive ? "archive" : "backup", cells[0], cells[1], cells[2], "", "",
                      ""});
   }

@@ -92,7 +92,7 @@ Result<archive::Coverage> FindRanges(const config::ClusterConfig& cluster, Store
     env.progress.Note(not_used + complaint);
   }
   for (const archive::CloneBranch& branch : reader.branches()) {
-    env.progress.Note(not_used + "a clone of the cluster wrote to it from " +
+    env.progress.Note("not listed at " + destination + ": a second timeline, recorded from " +
                       FormatTime(branch.from) + " to " + FormatTime(branch.to));
   }
   if (!reader.refusal().ok()) env.progress.Note("not used: " + reader.refusal().message());

@@ -7,6 +7,7 @@
 
 #include "exporter/archive/assemble.h"
 #include "exporter/archive/write_moment.h"
+#include "exporter/backup/manifest_proof.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wait_notice.h"
 #include "exporter/metrics/instruments.h"
@@ -17,6 +18,7 @@
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/other_clusters.h"
 #include "exporter/recovery_point/snapshot_file.h"
+#include "exporter/recovery_point/timelines.h"
 
 namespace warden::recovery_point {
 namespace {
@@ -37,6 +39,15 @@ Result<archive::Base> OpenListedBase(const ArchiveAccess& access, const backup::
   WARDEN_ASSIGN_OR_RETURN(auto opened, archive::OpenSnapshotFile(env.files, unpacked->path()));
   base->snapshot = std::make_shared<const archive::OpenSnapshot>(std::move(opened));
   return base;
+}
+
+// The newest manifests may all belong to one timeline, and so hide another that can be current.
+bool MayHaveRival(const archive::ArchiveReader& reader) {
+  const std::vector<archive::Chain>& chains = reader.listing().chains;
+  return !reader.branches().empty() || std::ranges::any_of(chains, [&](const archive::Chain& each) {
+    return reader.eras().Of(each) != reader.eras().Of(chains.back()) &&
+           each.covered + kOriginalAgeMax > chains.back().covered;
+  });
 }
 
 }  // namespace
@@ -72,7 +83,7 @@ Result<std::unique_ptr<ArchivedStates>> ArchivedStates::Open(ArchiveAccess acces
   auto states = std::make_unique<ArchivedStates>(std::move(access), env);
   WARDEN_RETURN_IF_ERROR(states->OpenRemote());
   WARDEN_RETURN_IF_ERROR(states->OpenReader());
-  if (!states->reader().branches().empty()) states->access_.search.reset();
+  if (MayHaveRival(states->reader())) states->access_.search.reset();
   return states;
 }
 
@@ -135,12 +146,56 @@ Status ArchivedStates::OpenRemote() {
 Status ArchivedStates::OpenReader() {
   for (bool has_listed = true; has_listed;) {
     WARDEN_ASSIGN_OR_RETURN(
-        reader_, archive::ArchiveReader::Open(access_.reads_backup_dir ? &store_ : nullptr,
-                                              remote_.get(), keys_));
+        trunk_, archive::ArchiveReader::Open(access_.reads_backup_dir ? &store_ : nullptr,
+                                             remote_.get(), keys_));
     if (remote_ == nullptr) break;
     WARDEN_ASSIGN_OR_RETURN(has_listed, remote_->ListWanted());
   }
+  SelectLine(line_);
   return {};
+}
+
+bool ArchivedStates::HasChain(const std::string& id) const {
+  return trunk_->listing().Find(id) != nullptr ||
+         std::ranges::any_of(branches(), [&](const archive::CloneBranch& each) {
+           return each.listing.Find(id) != nullptr;
+         });
+}
+
+void ArchivedStates::SelectLine(std::size_t line) {
+  line_ = line;
+  branch_.reset();
+  if (line > 0) branch_ = trunk_->OfLine(line);
+}
+
+Result<const backup::Brief*> ArchivedStates::SelectLineOf(const std::string& backup_id) {
+  WARDEN_RETURN_IF_ERROR(Backups().status());
+  for (std::size_t line = 0; line < backups_.size(); ++line) {
+    const auto found = std::ranges::find(backups_[line], backup_id, &backup::Brief::id);
+    if (found == backups_[line].end()) continue;
+    SelectLine(line);
+    return &*found;
+  }
+  if (!is_partial_) return Status(Code::kNotFound, "backup " + backup_id + " was not found");
+  ReadAllCopies();
+  return SelectLineOf(backup_id);
+}
+
+std::optional<std::size_t> ArchivedStates::LineOf(const backup::Brief& backup) const {
+  if (branches().empty()) return 0;
+  const auto manifest = LoadManifest(backup).IgnoreError("its time may still tell its line");
+  std::string writer = manifest ? manifest->writer : "";
+  const auto line = archive::FindLine(trunk_->listing(), branches(), backup, writer);
+  if (line || backup.is_copy() || !manifest || backup::IsFetched(*manifest)) return line;
+  // This host took it, so it belongs with this host's archive.
+  const auto own = store_.List().IgnoreError("the backup is then used only if it is named");
+  if (own && !own->chains.empty()) writer = own->chains.back().writer;
+  return archive::FindLine(trunk_->listing(), branches(), backup, writer);
+}
+
+void ArchivedStates::ReadAllCopies() {
+  access_.search.reset();
+  backups_.clear();
 }
 
 template <typename Attempt>
@@ -166,7 +221,6 @@ Status ArchivedStates::AddCopies(std::vector<backup::Brief>& all) {
                                                  .hands_to_retention = false},
                                                 {env_, instruments}, env_.After(kFetchTime)));
   complaints_ = std::move(rebuilt.complaints);
-  branch_copies_.clear();
   is_partial_ = rebuilt.is_partial;
   WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr copies,
                           copies_->summary().Read(backup::Freshness::kNames));
@@ -177,10 +231,6 @@ Status ArchivedStates::AddCopies(std::vector<backup::Brief>& all) {
   for (const backup::Brief& copy : copies->backups) {
     const auto own = local.find(copy.id);
     if (foreign_clusters_.contains(copy.cluster_id)) continue;
-    if (own == local.end() && MayBeOfBranch(*reader_, copy)) {
-      branch_copies_.push_back(copy.id);
-      continue;
-    }
     if (own == local.end()) records_.ApplyMarks(all.emplace_back(copy));
     if (own == local.end()) continue;
     // The copy of a backup that a drill has found damaged may be good.
@@ -192,7 +242,11 @@ Status ArchivedStates::AddCopies(std::vector<backup::Brief>& all) {
 }
 
 Result<const std::vector<backup::Brief>*> ArchivedStates::Backups() {
-  if (backups_) return &*backups_;
+  if (backups_.empty()) WARDEN_RETURN_IF_ERROR(ListBackups());
+  return &backups_.at(line_);
+}
+
+Status ArchivedStates::ListBackups() {
   std::vector<backup::Brief> all;
   if (access_.reads_backup_dir) {
     WARDEN_ASSIGN_OR_RETURN(const auto local, IfPresent(summary_->Read(backup::Freshness::kNames)));
@@ -202,9 +256,15 @@ Result<const std::vector<backup::Brief>*> ArchivedStates::Backups() {
   const WallTime now = env_.clock.Now();
   const backup::Brief* latest = archive::FindLatestBase(all, now);
   const bool is_uncertain = latest == nullptr || latest->IsFromFuture(now) || !complaints_.empty();
-  if (!is_partial_ || !is_uncertain) return &backups_.emplace(std::move(all));
-  access_.search.reset();
-  return Backups();
+  if (is_partial_ && is_uncertain) {
+    ReadAllCopies();
+    return ListBackups();
+  }
+  backups_.resize(branches().size() + 1);
+  for (backup::Brief& backup : all) {
+    if (const auto line = LineOf(backup)) backups_[*line].push_back(std::move(backup));
+  }
+  return {};
 }
 
 Result<backup::Manifest> ArchivedStates::LoadManifest(const backup::Brief& backup) const {
@@ -256,21 +316,22 @@ bool ArchivedStates::NeedsAllCopies(const archive::Moment& moment,
   if (!is_partial_) return false;
   if (!found.ok()) return archive::IsFaultOfFile(found.error());
   // After a restore, the same revision can occur in two timelines.
-  const archive::Era era = reader_->EraOf(found->base.manifest);
-  return moment.revision &&
-         std::ranges::any_of(reader_->listing().chains, [&](const archive::Chain& chain) {
-           return reader_->eras().Of(chain) != era;
+  const archive::Era era = reader().EraOf(found->base.manifest);
+  return moment.revision && moment.backup_id.empty() &&
+         std::ranges::any_of(reader().listing().chains, [&](const archive::Chain& chain) {
+           return reader().eras().Of(chain) != era;
          });
 }
 
 Result<archive::FoundMoment> ArchivedStates::Find(
     const archive::Moment& moment, const std::vector<archive::KnownState>& elsewhere) {
+  if (!moment.backup_id.empty()) WARDEN_RETURN_IF_ERROR(SelectLineOf(moment.backup_id).status());
   WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Brief>* backups, Backups());
   const auto load = [this](const backup::Brief& backup) {
     return LoadManifest(backup).IgnoreError("OpenBase reports it if the backup is used");
   };
   Result<archive::FoundMoment> found = WithFolders([&] {
-    return archive::FindMoment({.archive = *reader_,
+    return archive::FindMoment({.archive = reader(),
                                 .backups = *backups,
                                 .open = std::bind_front(&ArchivedStates::OpenBase, this),
                                 .now = env_.clock.Now(),
@@ -280,8 +341,7 @@ Result<archive::FoundMoment> ArchivedStates::Find(
                                moment);
   });
   if (NeedsAllCopies(moment, found)) {
-    access_.search.reset();
-    backups_.reset();
+    ReadAllCopies();
     return Find(moment, elsewhere);
   }
   if (found.ok() || complaints_.empty()) return found;
@@ -299,8 +359,8 @@ Result<backup::Manifest> ArchivedStates::Publish(const archive::FoundMoment& fou
       .meter = env_.progress.Measure("snapshot"),
       .verified = access_.fetch.verified.get()};
   return preview == nullptr
-             ? archive::AssembleBackup(backup_dir_, *reader_, found, context)
-             : archive::PreviewBackup(backup_dir_, *reader_, found, *preview, context);
+             ? archive::AssembleBackup(backup_dir_, reader(), found, context)
+             : archive::PreviewBackup(backup_dir_, reader(), found, *preview, context);
 }
 
 Result<ScratchFile> ArchivedStates::WriteScratch(const archive::FoundMoment& found,
@@ -308,42 +368,32 @@ Result<ScratchFile> ArchivedStates::WriteScratch(const archive::FoundMoment& fou
   WARDEN_ASSIGN_OR_RETURN(ScratchFile file, ScratchFile::Create(ScratchDirectory()));
   if (only_changes) {
     WARDEN_RETURN_IF_ERROR(archive::WriteChanges(
-        *reader_, found,
+        reader(), found,
         {.files = env_.files, .file = file.file(), .path = file.path(), .stop = env_.stop}));
     return file;
   }
   WARDEN_RETURN_IF_ERROR(archive::WriteMoment(
-      *reader_, found,
+      reader(), found,
       {.files = env_.files,
        .file = file.file(),
        .path = file.path(),
-       .past = archive::ChoosePast(*reader_, found, access_.cluster.quota_backend_bytes),
+       .past = archive::ChoosePast(reader(), found, access_.cluster.quota_backend_bytes),
        .stop = env_.stop,
        .progress = env_.progress.Measure("snapshot")}));
   return file;
 }
 
-Findings ArchivedStates::ListHistoryRisks(std::uint64_t cluster_id) const {
-  if (destination_ == nullptr || !backups_) return {};
-  Findings risks =
-      ListOtherClusterRisks(cluster_id, records_, *backups_, reader_->listing().chains);
-  for (const archive::CloneBranch& branch : reader_->branches())
-    risks.push_back(MakeCloneRisk(branch, branch_copies_));
-  return risks;
-}
-
-std::vector<std::uint64_t> ArchivedStates::SuccessorsOf(std::uint64_t cluster_id,
-                                                        WallTime end) const {
-  if (!backups_) return {};
-  return ListSuccessors(cluster_id, end, records_, *backups_, reader_->listing().chains);
+Findings ArchivedStates::ListClusterRisks(std::uint64_t cluster_id) const {
+  if (destination_ == nullptr || backups_.empty()) return {};
+  return ListOtherClusterRisks(cluster_id, records_, backups_.at(line_));
 }
 
 std::vector<backup::RevisionMark> ArchivedStates::Marks() const {
   std::vector<backup::RevisionMark> marks;
-  for (const archive::Chain& chain : reader_->listing().chains) {
+  for (const archive::Chain& chain : reader().listing().chains) {
     if (chain.cluster_id == 0) continue;
     marks.push_back({.cluster_id = chain.cluster_id,
-                     .revision = reader_->listing().NewestOf(chain),
+                     .revision = reader().listing().NewestOf(chain),
                      .at = std::max(chain.covered, chain.begun())});
   }
   return marks;
@@ -355,10 +405,10 @@ Result<std::map<std::string, std::int64_t>> ArchivedStates::ListNewerValues(
       const archive::Position position,
       archive::PositionOf(*base.snapshot->keys, base.manifest.cluster_id, env_.stop));
   WARDEN_RETURN_IF_ERROR(WithFolders([&] {
-    const archive::History listed(*reader_, reader_->EraOf(base.manifest));
+    const archive::History listed(reader(), reader().EraOf(base.manifest));
     return listed.Prefetch(position.revision, archive::kEndOfArchive);
   }));
-  const archive::History history(*reader_, reader_->EraOf(base.manifest));
+  const archive::History history(reader(), reader().EraOf(base.manifest));
   const std::int64_t last = history.Reach(position.revision);
   std::map<std::string, std::int64_t> keys;
   const auto visit = [&](std::int64_t revision, const archive::ArchivedRecord& record) {

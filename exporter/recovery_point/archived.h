@@ -55,12 +55,23 @@ class ArchivedStates {
                                                           const Env& env);
   ArchivedStates(ArchiveAccess access, Env env);
 
-  const archive::ArchiveReader& reader() const { return *reader_; }
-  bool empty() const { return reader_->listing().chains.empty(); }
+  const std::string& destination() const { return access_.destination; }
+  const offsite::DestinationRecords& records() const { return records_; }
+  bool empty() const { return trunk_->listing().chains.empty(); }
+  bool HasChain(const std::string& id) const;
+
+  // If a clone has written to the destination, there are several lines (archive/branches.h). The
+  // reader and the backups are those of the selected line, which is the trunk at first.
+  const std::vector<archive::CloneBranch>& branches() const { return trunk_->branches(); }
+  void SelectLine(std::size_t line);
+  // Selects the line of this backup, and returns its entry in Backups(). kNotFound: it is on none.
+  Result<const backup::Brief*> SelectLineOf(const std::string& backup_id);
+  const archive::ArchiveReader& reader() const { return branch_ ? *branch_ : *trunk_; }
+
   // Why copies at the destination were not used.
   const std::vector<std::string>& complaints() const { return complaints_; }
   // Lists the local and remote backups, newest first. Only the first call contacts the destination.
-  // Find invalidates the result.
+  // Find and the selection of a line invalidate the result.
   Result<const std::vector<backup::Brief>*> Backups();
   Result<backup::Manifest> LoadManifest(const backup::Brief& backup) const;
 
@@ -80,10 +91,8 @@ class ArchivedStates {
   // the result.
   Result<ScratchFile> WriteScratch(const archive::FoundMoment& found, bool only_changes) const;
 
-  // Returns warnings about other clusters and clones that have written to the destination.
-  Findings ListHistoryRisks(std::uint64_t cluster_id) const;
-  // As ListSuccessors. Call Backups first.
-  std::vector<std::uint64_t> SuccessorsOf(std::uint64_t cluster_id, WallTime end) const;
+  // Returns warnings about other clusters that have written to the destination.
+  Findings ListClusterRisks(std::uint64_t cluster_id) const;
   // The newest revision of each chain.
   std::vector<backup::RevisionMark> Marks() const;
   // The keys that were written after the base. Each has the revision of its deletion, or 0 if it
@@ -98,6 +107,9 @@ class ArchivedStates {
   template <typename Attempt>
   auto WithFolders(const Attempt& attempt) -> decltype(attempt());
   Status AddCopies(std::vector<backup::Brief>& all);
+  Status ListBackups();
+  std::optional<std::size_t> LineOf(const backup::Brief& backup) const;
+  void ReadAllCopies();
   // Whether the copies whose manifests were not read could give a better result.
   bool NeedsAllCopies(const archive::Moment& moment,
                       const Result<archive::FoundMoment>& found) const;
@@ -114,10 +126,11 @@ class ArchivedStates {
   offsite::DestinationRecords records_;
   offsite::ClusterIds foreign_clusters_;
   std::unique_ptr<archive::RemoteArchive> remote_;
-  std::optional<archive::ArchiveReader> reader_;
-  std::optional<std::vector<backup::Brief>> backups_;
+  std::optional<archive::ArchiveReader> trunk_;
+  std::size_t line_ = 0;
+  std::optional<archive::ArchiveReader> branch_;     // set if `line_` is not the trunk
+  std::vector<std::vector<backup::Brief>> backups_;  // by line; empty until they are listed
   std::vector<std::string> complaints_;
-  std::vector<std::string> branch_copies_;  // IDs of copies that may come from a clone
   std::map<std::string, archive::Base> fetched_;
   bool is_partial_ = false;  // `backups_` lacks some copies
   // These two keep the summaries cached between calls.

@@ -1,7 +1,5 @@
 #include "exporter/recovery_point/backup_index.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -10,42 +8,11 @@
 #include "exporter/backup/lineage.h"
 #include "exporter/backup/local_forms.h"
 #include "exporter/backup/summary_cache.h"
-#include "exporter/base/text.h"
-#include "exporter/metrics/instruments.h"
-#include "exporter/offsite/sharing.h"
 #include "exporter/offsite/store.h"
-#include "exporter/recovery_point/archived.h"
 #include "exporter/recovery_point/lookup.h"
+#include "exporter/recovery_point/timelines.h"
 
 namespace warden::recovery_point {
-namespace {
-
-// The daemon lists a shared destination every five minutes.
-constexpr std::chrono::minutes kIndexAgeMax{10};
-
-Result<offsite::Round> ReadSharedDestination(const config::ClusterConfig& cluster,
-                                             const config::DestinationConfig& destination,
-                                             const offsite::CopyContext& context) {
-  const Env& env = context.env;
-  WARDEN_ASSIGN_OR_RETURN(offsite::Round round,
-                          offsite::Round::Begin(offsite::CopySourceOf(cluster), destination,
-                                                context, env.After(3 * kReportAnswerTime)));
-  const std::optional<WallTime>& listed = round.ledger.inspected;
-  const auto has_daemon = env.files.IsLocked(round.directory() / backup::kLockName)
-                              .IgnoreError("the destination is then asked");
-  if (has_daemon == true && listed && std::chrono::abs(round.now() - *listed) < kIndexAgeMax) {
-    return round;
-  }
-  Status asked = LookInTime(round.destination, kReportAnswerTime, env);
-  if (asked.ok()) asked = round.List({});
-  if (!asked.ok()) {
-    env.progress.Note(fmt::format("warning: destination {} may have a newer backup: {}",
-                                  destination.name, ToSingleLine(asked.message())));
-  }
-  return round;
-}
-
-}  // namespace
 
 BackupIndex::BackupIndex(const config::BackupConfig& config, Files& files)
     : config_(config),
@@ -64,13 +31,15 @@ BackupIndex::BackupIndex(const config::BackupConfig& config, Files& files)
     const auto index = store.summary().Read(backup::Freshness::kNames);
     if (!index.ok()) continue;
     const offsite::Ledger ledger = store.ReadLedger();
+    if (!ledger.other_hosts.empty()) shared_.insert(destination.name);
     const Result<offsite::Claims> claims = store.ReadClaims();
     for (const backup::Brief& brief : (*index)->backups) {
       if (ledger.lost.contains(brief.id)) continue;
       AddCopy(ledger.WithMarks(brief), destination, claims.ok() && claims->Has(brief.id));
     }
   }
-  SortCopies();
+  std::ranges::stable_sort(copies_, std::greater(),
+                           [](const Copy& copy) { return copy.backup.created; });
 }
 
 void BackupIndex::AddCopy(backup::Brief copy, const config::DestinationConfig& destination,
@@ -80,37 +49,18 @@ void BackupIndex::AddCopy(backup::Brief copy, const config::DestinationConfig& d
       (local_.empty() || lineage_.AreRelated(local_.front().cluster_id, copy.cluster_id));
   copies_.push_back({.backup = std::move(copy),
                      .destination = &destination,
-                     .is_same_history = is_own,
+                     .is_own = is_own,
                      .is_offsite_only = is_offsite_only});
 }
 
-void BackupIndex::SortCopies() {
-  std::ranges::stable_sort(copies_, std::greater(),
-                           [](const Copy& copy) { return copy.backup.created; });
-}
-
-void BackupIndex::AddReplicas(const config::ClusterConfig& cluster, const Env& env) {
-  metrics::Instruments instruments;
-  for (const config::DestinationConfig& destination : config_.destinations) {
-    const offsite::DestinationStore store(files_, config_.directory, destination.name);
-    if (store.ReadLedger().other_hosts.empty()) continue;
-    const auto round = ReadSharedDestination(cluster, destination, {env, instruments})
-                           .IgnoreError("the other hosts' copies then count as foreign");
-    if (!round) continue;
-    for (const auto& [id, manifest] : round->uncached) {
-      backup::Manifest copy = manifest;
-      round->destination.records().ApplyMarks(copy);
-      AddCopy(backup::Brief::Of(copy), destination, false);
-      copies_.back().uncached = std::move(copy);
-    }
-    const offsite::Sharing sharing(*round);
-    for (Copy& copy : copies_) {
-      if (copy.destination == &destination && sharing.IsFromReplica(copy.backup.id)) {
-        copy.is_same_history = true;
-      }
-    }
-  }
-  SortCopies();
+bool BackupIndex::HasNewsAt(const config::DestinationConfig& destination) const {
+  if (local_.empty() || shared_.contains(destination.name)) return true;
+  return std::ranges::any_of(copies_, [&](const Copy& copy) {
+    if (copy.destination != &destination || !copy.is_offsite_only) return false;
+    // Another host's copy can belong to a rival timeline even if it is older.
+    const Seconds age_max = copy.is_own ? Seconds(0) : kOriginalAgeMax;
+    return copy.backup.created + age_max > local_.front().created;
+  });
 }
 
 std::vector<backup::Brief> BackupIndex::ListOffsiteOnly() const {
@@ -151,38 +101,6 @@ Destinations BackupIndex::DestinationsFor(const std::string& name) const {
   return ordered;
 }
 
-const backup::Brief* BackupIndex::FindLatestOffsite(WallTime now) const {
-  const backup::Brief* local = backup::FindLatest(local_, now);
-  for (const Copy& copy : copies_) {
-    const backup::Brief& backup = copy.backup;
-    if (local != nullptr && backup.created <= local->created) break;
-    if (!copy.is_offsite_only || backup.IsFromFuture(now)) continue;
-    if (local == nullptr) return &backup;
-    // A clone uploads with the same cluster ID and key, so a foreign copy never replaces the local
-    // backups unasked. Nor does the copy of a damaged backup, because fetching it overwrites files.
-    const bool is_damaged_locally =
-        Exists(files_, config_.directory / backup::ManifestName(backup.id))
-            .IgnoreError("an unreadable manifest is damaged")
-            .value_or(true) &&
-        !backup::IsOffloaded(files_, config_.directory, backup.id);
-    if (!copy.is_same_history || is_damaged_locally || backup.is_assembled) continue;
-    return &backup;
-  }
-  return nullptr;
-}
-
-const backup::Brief* BackupIndex::FindNewerForeign(WallTime now) const {
-  const backup::Brief* local = backup::FindLatest(local_, now);
-  for (const Copy& copy : copies_) {
-    const backup::Brief& backup = copy.backup;
-    if (local == nullptr || backup.created <= local->created) break;
-    const bool is_candidate =
-        copy.is_offsite_only && !backup.IsFromFuture(now) && !backup.is_assembled;
-    if (is_candidate) return copy.is_same_history ? nullptr : &backup;
-  }
-  return nullptr;
-}
-
 const backup::Brief* BackupIndex::FindNearestLocal(const std::string& id) const {
   const backup::Brief* nearest = nullptr;
   for (const backup::Brief& backup : local_) {
@@ -194,11 +112,12 @@ const backup::Brief* BackupIndex::FindNearestLocal(const std::string& id) const 
 }
 
 Result<backup::Manifest> BackupIndex::Find(const std::string& name, const Env& env) const {
-  const backup::Brief* latest = name == kLatest ? FindLatestOffsite(env.clock.Now()) : nullptr;
-  const std::string wanted = latest == nullptr ? name : latest->id;
-  Result<backup::Manifest> local = FindBackupAndWarn(config_.directory, wanted, env);
+  Result<backup::Manifest> local = FindBackupAndWarn(config_.directory, name, env);
   if (local.status().code() != Code::kNotFound) return local;
 
+  const std::vector<backup::Brief> offsite = ListOffsiteOnly();
+  const backup::Brief* selected = SelectBackup(offsite, name, env.clock.Now());
+  const std::string& wanted = selected == nullptr ? name : selected->id;
   std::set<std::string> ids;
   for (const Copy& copy : copies_) ids.insert(copy.backup.id);
   WARDEN_ASSIGN_OR_RETURN(const std::string id,
@@ -206,8 +125,7 @@ Result<backup::Manifest> BackupIndex::Find(const std::string& name, const Env& e
   for (const Copy& copy : copies_) {
     if (copy.backup.id != id) continue;
     const offsite::DestinationStore store(files_, config_.directory, copy.destination->name);
-    WARDEN_ASSIGN_OR_RETURN(backup::Manifest whole,
-                            copy.uncached ? *copy.uncached : store.Find(id));
+    WARDEN_ASSIGN_OR_RETURN(backup::Manifest whole, store.Find(id));
     // The manifest of a copy never changes, so the index has today's pins and quarantine.
     whole.holds = copy.backup.holds;
     whole.quarantined = copy.backup.quarantined;

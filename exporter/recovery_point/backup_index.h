@@ -5,7 +5,6 @@
 // (search.h) also asks the destinations themselves.
 #pragma once
 
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -32,9 +31,8 @@ class BackupIndex {
   // An unreadable location counts as empty. Whoever opens a backup there gets the error.
   BackupIndex(const config::BackupConfig& config, Files& files);
 
-  // Lets "latest" mean a copy from another host that is known to share this host's history. Unless
-  // a daemon keeps the index current, this waits a limited time for each shared destination.
-  void AddReplicas(const config::ClusterConfig& cluster, const Env& env);
+  // Whether the destination may have a state or a timeline that the backup directory lacks.
+  bool HasNewsAt(const config::DestinationConfig& destination) const;
 
   // The restorable copies of the backups that have no local file.
   std::vector<backup::Brief> ListOffsiteOnly() const;
@@ -44,28 +42,22 @@ class BackupIndex {
   // All destinations. Those with a known copy of the backup come first. `name` can be an ID, a part
   // of one, or "latest".
   Destinations DestinationsFor(const std::string& name) const;
-  // The off-site backup that "latest" means, or nullptr if it means a local one.
-  const backup::Brief* FindLatestOffsite(WallTime now) const;
-  // A copy that is newer than "latest", but may come from a clone. Can be null.
-  const backup::Brief* FindNewerForeign(WallTime now) const;
   // The last backup with a local file before this ID, or else the first one after it. Can be null.
   const backup::Brief* FindNearestLocal(const std::string& id) const;
 
   // Like FindBackupAndWarn, but also finds a backup that only a destination has. It then returns
-  // the copy's manifest, in the form kOffloaded.
+  // the copy's manifest, in the form kOffloaded. "latest" is a copy only if no backup is local.
   Result<backup::Manifest> Find(const std::string& name, const Env& env) const;
 
  private:
   struct Copy {
     backup::Brief backup;
-    std::optional<backup::Manifest> uncached = {};  // if the local index lacks it
     const config::DestinationConfig* destination = nullptr;
-    bool is_same_history = false;  // it is claimed by this host, or comes from a replica
+    bool is_own = false;           // it is claimed by this host
     bool is_offsite_only = false;  // and restorable
   };
 
   void AddCopy(backup::Brief copy, const config::DestinationConfig& destination, bool is_own);
-  void SortCopies();
 
   const config::BackupConfig& config_;
   Files& files_;
@@ -73,6 +65,7 @@ class BackupIndex {
   std::vector<backup::Brief> local_;
   std::set<std::string> local_ids_;
   std::vector<Copy> copies_;
+  std::set<std::string> shared_;  // the destinations at which other hosts are active
 };
 
 }  // namespace warden::recovery_point

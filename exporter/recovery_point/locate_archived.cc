@@ -10,7 +10,7 @@
 #include "exporter/base/text.h"
 #include "exporter/recovery_point/archived.h"
 #include "exporter/recovery_point/lookup.h"
-#include "exporter/recovery_point/search.h"
+#include "exporter/recovery_point/resolve.h"
 
 namespace warden::recovery_point {
 namespace {
@@ -72,11 +72,59 @@ Status UseReplayed(const Request& request, const ArchivedStates& states,
   }
   // A backup can be restored from a full or read-only directory, and the plan says what it lacks.
   UseBase(states, moment.base, found);
+  found.point.reset();
   found.unwritten = published.error();
   found.remarks = {ArchiveRisk("the archive has the changes up to revision " +
                                std::to_string(moment.revision) +
                                ", but this plan has only backup " + moment.base.manifest.id + ": " +
                                published.error().message())};
+  return {};
+}
+
+Result<archive::Moment> MomentOf(const Request& request) {
+  WARDEN_ASSIGN_OR_RETURN(archive::Moment wanted, request.target.Parse());
+  if (!request.timeline) return wanted;
+  wanted.backup_id = request.timeline->backup_id;
+  if (request.timeline->is_off_archive && !request.target.given()) {
+    wanted.revision = request.timeline->last_revision;
+  }
+  return wanted;
+}
+
+// Returns the newest backup of the wanted timeline, or nullptr if there is no backup at all.
+Result<const backup::Brief*> FindNewestBackup(ArchivedStates& states, const archive::Moment& wanted,
+                                              WallTime now) {
+  if (!wanted.backup_id.empty()) return states.SelectLineOf(wanted.backup_id);
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Brief>* backups, states.Backups());
+  return archive::FindLatestBase(*backups, now);
+}
+
+// Returns the timelines to warn about. A doubt lists them itself.
+std::vector<ListedTimeline> ListForWarnings(ArchivedStates& states, const Location& found,
+                                            const Env& env) {
+  if (!found.doubt.ok()) return {};
+  return ListTimelines(states, Transitions::Load(env.files, found.backup_dir), env.clock.Now())
+      .IgnoreError("the wanted state does not depend on the other timelines")
+      .value_or(std::vector<ListedTimeline>());
+}
+
+Status UseMoment(const Request& request, const ArchivedStates& states,
+                 const archive::FoundMoment& moment, Location& found) {
+  const backup::Manifest& base = moment.base.manifest;
+  found.point = {.cluster_id = base.cluster_id,
+                 .backup_id = base.id,
+                 .host = base.host,
+                 .revision = moment.revision,
+                 .time = moment.as_of};
+  found.is_latest = found.is_latest && !request.target.given();
+  found.target = RecoveryTarget();
+  const bool uses_base = request.reads_base && moment.revision >= moment.position.revision;
+  found.base = uses_base ? moment.base.snapshot : nullptr;
+  found.revision = moment.revision;
+  if (moment.is_replayed()) return UseReplayed(request, states, moment, found);
+  UseBase(states, moment.base, found);
+  if (request.is_for_restore) Append(found.remarks, moment.risks);
+  if (moment.revision < moment.position.revision) found.target = {.revision = moment.revision};
   return {};
 }
 
@@ -89,7 +137,7 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
     WARDEN_ASSIGN_OR_RETURN(found.scratch,
                             TemporaryDirectory::Create(env.files, ScratchDirectory()));
   }
-  WARDEN_ASSIGN_OR_RETURN(const archive::Moment wanted, request.target.Parse());
+  WARDEN_ASSIGN_OR_RETURN(const archive::Moment wanted, MomentOf(request));
   offsite::FetchOptions fetch = request.fetch;
   fetch.verified = found.verified;
   ArchiveAccess access{.cluster = *request.cluster,
@@ -109,9 +157,10 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
     return false;
   }
   ArchivedStates& states = **opened;
-  WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Brief>* backups, states.Backups());
-  const backup::Brief* latest = archive::FindLatestBase(*backups, env.clock.Now());
-  if (latest == nullptr) return false;
+  const std::vector<ListedTimeline> timelines = ListForWarnings(states, found, env);
+  WARDEN_ASSIGN_OR_RETURN(const backup::Brief* latest,
+                          FindNewestBackup(states, wanted, env.clock.Now()));
+  if (latest == nullptr || !archive::IsOriginalBackup(*latest)) return false;
   found.seen = states.Marks();
   if (!states.complaints().empty() && !request.target.given()) {
     found.refused = "a copy at the destination was not used: " + states.complaints().front();
@@ -141,19 +190,9 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
                                        " are missing or damaged");
   }
   found.remarks = moment->remarks;
-  Append(found.remarks, states.ListHistoryRisks(moment->base.manifest.cluster_id));
-  found.is_latest = !request.target.given();
-  found.target = RecoveryTarget();
-  const bool uses_base = request.reads_base && moment->revision >= moment->position.revision;
-  found.base = uses_base ? moment->base.snapshot : nullptr;
-  found.revision = moment->revision;
-  if (moment->is_replayed()) {
-    WARDEN_RETURN_IF_ERROR(UseReplayed(request, states, *moment, found));
-    return true;
-  }
-  UseBase(states, moment->base, found);
-  if (request.is_for_restore) Append(found.remarks, moment->risks);
-  if (moment->revision < moment->position.revision) found.target = {.revision = moment->revision};
+  Append(found.remarks, states.ListClusterRisks(moment->base.manifest.cluster_id));
+  Append(found.remarks, WarnOfOtherTimelines(timelines, moment->base.manifest.id, request, env));
+  WARDEN_RETURN_IF_ERROR(UseMoment(request, states, *moment, found));
   return true;
 }
 
@@ -228,25 +267,27 @@ Status RelateToArchive(const Request& request, const Env& env, Location& found) 
     return {};
   }
   const archive::EraEnd end = archive::FindEraEnd(states.reader(), states.reader().EraOf(backup));
-  if (request.is_for_restore && end.revision > *backup.revision) {
-    const bool is_abandoned =
-        archive::AreLaterChangesAbandoned(states.reader(), backup, env.clock.Now());
-    found.remarks.push_back(
-        ArchiveRisk("the archive has newer data, up to revision " + std::to_string(end.revision) +
-                    " at " + FormatTime(end.time) + "; to restore it, use \"latest\"" +
-                    (found.is_backup ? "" : " instead of the file") +
-                    (is_abandoned ? " with --at-time " + FormatTime(end.time) : "")));
+  if (!request.is_for_restore || end.revision <= *backup.revision ||
+      archive::IsBehindArchive(states.reader(), backup, env.clock.Now())) {
+    return {};
   }
+  const std::string revision = std::to_string(end.revision);
+  found.remarks.push_back(ArchiveRisk(fmt::format(
+      "the archive has newer data, up to revision {0} at {1}; to restore it, {2} --at-revision {0}",
+      revision, FormatTime(end.time),
+      found.is_backup ? "add" : "specify " + backup.id + " instead of the file, and add")));
   return {};
 }
 
 Result<backup::Manifest> Assemble(Request request, const Env& env) {
   request.is_for_restore = true;
-  request.source = kLatest;
-  Location found{.path = {}, .backup_dir = request.cluster->backup->directory, .is_latest = true};
+  Location found{.path = {}, .backup_dir = request.cluster->backup->directory};
   const Locator locate = [](const Request& wanted, const Env& with, Location& into) {
-    if (wanted.source != kLatest) {
-      return Status(Code::kNotFound, "the destination's archive may end with another history");
+    if (wanted.source != kLatest && !wanted.timeline) {
+      return Status(
+          Code::kNotFound,
+          "backup " + wanted.source + " is unknown, has no archive, or has this state itself",
+          {"", {"backup list"}, " shows the backups"});
     }
     WARDEN_ASSIGN_OR_RETURN(const bool has_archive, LocateArchived(wanted, with, into));
     if (has_archive) return Status();
@@ -254,7 +295,7 @@ Result<backup::Manifest> Assemble(Request request, const Env& env) {
                   "no verified backup or continuous archive covers this recovery point",
                   {"", {"backup ranges"}, " lists the states that can be restored"});
   };
-  WARDEN_RETURN_IF_ERROR(SearchCatalog(request, locate, env, found));
+  WARDEN_RETURN_IF_ERROR(ResolveAndLocate(request, locate, env, found));
   WARDEN_RETURN_IF_ERROR(found.unwritten);
   if (found.target && found.target->revision) {
     return Status(Code::kNotFound,

@@ -5,7 +5,7 @@
 
 namespace warden::recovery_point {
 
-// Finds the state that "latest" and the target mean, and fills in the location. Returns false if
+// Finds the target on the request's timeline, and fills in the location. Returns false if
 // there is no archive, so that the newest backup is meant. If a file is damaged and no destination
 // is named, the destinations are tried.
 Result<bool> LocateArchived(const Request& request, const Env& env, Location& found);

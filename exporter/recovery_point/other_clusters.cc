@@ -9,39 +9,11 @@
 #include "exporter/archive/folders.h"
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
-#include "exporter/offsite/succession.h"
 
 namespace warden::recovery_point {
-namespace {
-
-bool RanConcurrently(std::uint64_t one, std::uint64_t other,
-                     const std::vector<archive::Chain>& chains) {
-  return std::ranges::any_of(chains, [&](const archive::Chain& left) {
-    return left.cluster_id == one && std::ranges::any_of(chains, [&](const archive::Chain& right) {
-             return right.cluster_id == other &&
-                    mvcc::RanDuring(left.lifetime(), right.lifetime(), backup::kClockSkewMax) &&
-                    mvcc::RanDuring(right.lifetime(), left.lifetime(), backup::kClockSkewMax);
-           });
-  });
-}
-
-mvcc::Lifetime LifetimeOf(std::uint64_t id, const std::vector<backup::Brief>& copies,
-                          const std::vector<archive::Chain>& chains) {
-  mvcc::Lifetime lifetime;
-  for (const archive::Chain& chain : chains) {
-    if (chain.cluster_id == id) lifetime.Add(chain.lifetime());
-  }
-  for (const backup::Brief& copy : copies) {
-    if (copy.cluster_id == id) lifetime.Add({copy.data_time(), copy.data_time()});
-  }
-  return lifetime;
-}
-
-}  // namespace
 
 Findings ListOtherClusterRisks(std::uint64_t chosen, const offsite::DestinationRecords& records,
-                               const std::vector<backup::Brief>& copies,
-                               const std::vector<archive::Chain>& chains) {
+                               const std::vector<backup::Brief>& copies) {
   offsite::ClusterIds relatives = {chosen};
   std::map<std::uint64_t, std::string> others;  // with the id of the newest backup
   for (const offsite::ClusterIds& cluster : records.ListClusters()) {
@@ -53,55 +25,15 @@ Findings ListOtherClusterRisks(std::uint64_t chosen, const offsite::DestinationR
   }
   Findings risks;
   for (const auto& [id, newest] : others) {
-    const bool is_related = relatives.contains(id);
-    if (id == chosen || id == 0) continue;
-    // A test restore on another host is related too, but the original cluster outlives it.
-    const mvcc::Lifetime other = LifetimeOf(id, copies, chains);
-    const bool has_outlived = mvcc::RanBeforeAndAfter(other, LifetimeOf(chosen, copies, chains));
-    if (is_related && !has_outlived && !RanConcurrently(chosen, id, chains)) continue;
-    const std::string when = has_outlived ? ", which ran before and after it; --at-time " +
-                                                FormatTime(other.to) + " gives its last state"
-                                          : ", which ran at the same time";
+    if (relatives.contains(id) || id == 0) continue;
     risks.push_back(
         {.severity = Severity::kWarning,
          .subject = "history",
          .found = "this recovery point belongs to cluster " + FormatId(chosen) +
                   ", but the destination also has another cluster, " + FormatId(id) +
-                  (is_related ? when : "") +
                   (newest.empty() ? "" : "; the newest backup of that cluster is " + newest)});
   }
   return risks;
-}
-
-std::vector<std::uint64_t> ListSuccessors(std::uint64_t cluster_id, WallTime end,
-                                          const offsite::DestinationRecords& records,
-                                          const std::vector<backup::Brief>& copies,
-                                          const std::vector<archive::Chain>& chains) {
-  std::vector<std::uint64_t> successors;
-  for (const std::uint64_t id : offsite::ListLaterIds(records, cluster_id)) {
-    const mvcc::Lifetime later = LifetimeOf(id, copies, chains);
-    if (later.to > end && later.from >= end - backup::kClockSkewMax) successors.push_back(id);
-  }
-  return successors;
-}
-
-bool MayBeOfBranch(const archive::ArchiveReader& archive, const backup::Brief& copy) {
-  const auto may_have = [&](const archive::CloneBranch& each) { return each.MayHave(copy); };
-  return std::ranges::any_of(archive.branches(), may_have) &&
-         std::ranges::count(archive.listing().chains, copy.id, &archive::Chain::proven_by) == 0;
-}
-
-Finding MakeCloneRisk(const archive::CloneBranch& branch, const std::vector<std::string>& copies) {
-  return {
-      .severity = Severity::kWarning,
-      .subject = "history",
-      .found = "a clone with the same cluster ID also wrote to the destination from " +
-               FormatTime(branch.from) + " to " + FormatTime(branch.to) +
-               ". This recovery point is from the original, which started first and ran at least "
-               "as long" +
-               (copies.empty() ? ""
-                               : "; backups from that period are only used if you specify them: " +
-                                     ToSingleLine(Join(copies, ", "), 200))};
 }
 
 Findings ListAdjacentArchiveRisks(Files& files, const Files::Path& file,

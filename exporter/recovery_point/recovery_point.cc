@@ -17,6 +17,7 @@
 #include "exporter/recovery_point/locate_archived.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/other_clusters.h"
+#include "exporter/recovery_point/resolve.h"
 #include "exporter/recovery_point/search.h"
 #include "exporter/snapshot/stored_file.h"
 
@@ -98,7 +99,7 @@ Result<bool> LocateArchivedWithRetries(const Request& request, const Env& env, L
 }
 
 Status LocateState(const Request& request, const Env& env, Location& found) {
-  if (found.is_latest) {
+  if (request.source == kLatest || request.timeline) {
     const Result<bool> is_archived = LocateArchivedWithRetries(request, env, found);
     if (!is_archived.ok() && !request.target.given()) {
       return is_archived.error().AndRemedy(
@@ -108,7 +109,12 @@ Status LocateState(const Request& request, const Env& env, Location& found) {
     if (*is_archived) return {};
     found.scratch.reset();
   }
-  WARDEN_ASSIGN_OR_RETURN(found.manifest, ProvideBackup(request, env, found));
+  // The search for a location's newest backup also reports the unusable ones that are newer.
+  Request of_backup = request;
+  if (request.timeline && !request.timeline->has_newest_backup) {
+    of_backup.source = request.timeline->backup_id;
+  }
+  WARDEN_ASSIGN_OR_RETURN(found.manifest, ProvideBackup(of_backup, env, found));
   const Files::Path directory = found.scratch ? found.scratch->path() : found.backup_dir;
   found.path = snapshot::FindStoredFile(env.files, directory / found.manifest->file);
   WARDEN_RETURN_IF_ERROR(CheckQuarantine(request, found));
@@ -121,7 +127,7 @@ Status LocateState(const Request& request, const Env& env, Location& found) {
     return {Code::kNotFound, "backup " + found.manifest->id + " is stored only off-site",
             found.has_destinations ? Remedy() : Remedy("configure its destination again")};
   }
-  return found.is_latest ? Status() : RelateToArchive(request, env, found);
+  return request.source == kLatest ? Status() : RelateToArchive(request, env, found);
 }
 
 Status LocateBackup(const Request& request, const Env& env, Location& found) {
@@ -134,7 +140,6 @@ Status LocateBackup(const Request& request, const Env& env, Location& found) {
             "specify a snapshot file"};
   }
   found.is_backup = true;
-  found.is_latest = request.source == kLatest;
   WARDEN_ASSIGN_OR_RETURN(ActAsOwner acting, EnterCatalogue(env.files, found.backup_dir));
   found.acting = std::make_shared<ActAsOwner>(std::move(acting));
   found.has_destinations = !request.cluster->backup->destinations.empty();
@@ -143,7 +148,7 @@ Status LocateBackup(const Request& request, const Env& env, Location& found) {
     const Files::Path& identity = request.fetch.identity_file;
     found.fetch_flags = {"--key-file", identity.empty() ? "recovery.key" : identity.string()};
   }
-  WARDEN_RETURN_IF_ERROR(SearchCatalog(request, LocateState, env, found));
+  WARDEN_RETURN_IF_ERROR(ResolveAndLocate(request, LocateState, env, found));
   if (found.name.empty()) found.name = found.manifest->id;
   found.lineage = backup::Lineage::Load(env.files, found.backup_dir)
                       .IgnoreError("a restored cluster then counts as foreign")
@@ -194,6 +199,26 @@ std::string IdOfMarker(const Files::Path& path) {
   return is_marker ? id : "";
 }
 
+// Describes the state of a backup that is used without the archive.
+ResolvedPoint PointOfBackup(const backup::Manifest& backup, const RecoveryTarget& target) {
+  const auto wanted = target.Parse().IgnoreError("the caller fails when it resolves the target");
+  return {.cluster_id = backup.cluster_id,
+          .backup_id = backup.id,
+          .host = backup.host,
+          .revision = target.revision.value_or(backup.revision.value_or(backup.revision_before)),
+          .time = wanted && wanted->time ? *wanted->time : backup.data_time()};
+}
+
+Status LocateOnTimeline(const Request& request, const Locator& locate, const Env& env,
+                        Location& found) {
+  Location attempt = found;
+  attempt.is_latest =
+      request.source == kLatest && (!request.timeline || request.timeline->has_newest_backup);
+  WARDEN_RETURN_IF_ERROR(SearchCatalog(request, locate, env, attempt));
+  found = std::move(attempt);
+  return {};
+}
+
 Result<Location> Locate(Request request, const Env& env) {
   if (const std::string id = IdOfMarker(request.source); !id.empty()) {
     if (request.is_plain_file || request.cluster == nullptr) {
@@ -212,6 +237,15 @@ Result<Location> Locate(Request request, const Env& env) {
   }
   WARDEN_RETURN_IF_ERROR(NamesBackup(request.source) ? LocateBackup(request, env, found)
                                                      : LocateFile(request, env, found));
+  if (!found.point && found.manifest) {
+    found.point = PointOfBackup(*found.manifest, request.target);
+    if (found.target && found.target->revision) found.point->revision = *found.target->revision;
+  }
+  if (found.point) {
+    found.point->destination =
+        request.destination.empty() ? found.destination : request.destination;
+    found.point->doubt = found.doubt.cause();
+  }
   if (const Result<DigestKeys> keys = DigestKeys::Read(found.manifest_key_file);
       keys.ok() && !keys->warning().empty()) {
     found.remarks.push_back(
@@ -251,6 +285,37 @@ void NoteRisks(const Findings& remarks, ProgressSink& progress) {
   for (const Finding& remark : remarks) {
     if (remark.severity >= Severity::kWarning) progress.Note("warning: " + remark.found);
   }
+}
+
+Status ResolveAndLocate(Request request, const Locator& locate, const Env& env, Location& found) {
+  WARDEN_ASSIGN_OR_RETURN(const Resolution resolution, Resolve(request, env));
+  const bool needs_certainty = request.needs_certainty || request.is_for_restore;
+  found.doubt = resolution.doubt;
+  if (needs_certainty && !found.doubt.ok()) {
+    NoteRisks(resolution.remarks, env.progress);
+    return found.doubt;
+  }
+  request.timeline = resolution.timeline;
+  const Status located = LocateOnTimeline(request, locate, env, found);
+  if (!located.ok()) {
+    // Without the archive, the times of the backups can still resolve a time within a backup.
+    const bool may_be_within = request.timeline && request.source != kLatest &&
+                               request.target.by_time() && located.code() == Code::kNotFound;
+    if (located.code() == Code::kCancelled || (!resolution.local && !may_be_within)) return located;
+    if (resolution.local) {
+      found.doubt =
+          located
+              .WithContext("the newer data at " + request.timeline->destination + " cannot be used")
+              .AndRemedy("to do without it, use " +
+                         DescribeChoice(*resolution.local, SyntaxOf(request), env.clock.Now()));
+      if (needs_certainty) return found.doubt.WithCode(Code::kFailedPrecondition);
+    }
+    request.timeline = resolution.local;
+    if (!LocateOnTimeline(request, locate, env, found).ok()) return located;
+  }
+  found.remarks.insert(found.remarks.end(), resolution.remarks.begin(), resolution.remarks.end());
+  if (!found.doubt.ok()) found.remarks.push_back(WarnOfDoubt(found.doubt));
+  return {};
 }
 
 Remedy Location::AdviseFetch(const std::string& id) const {
@@ -307,7 +372,7 @@ Result<RecoveryPoint> Open(const Request& request, const Env& env) {
   if (!file.ok()) {
     const Code code = file.error().code();
     const bool is_damaged = code == Code::kNotFound || code == Code::kDataLoss;
-    return request.is_for_restore && is_damaged ? found.WithRemedy(file.error()) : file.error();
+    return is_damaged ? found.WithRemedy(file.error()) : file.error();
   }
   found.path = file->name();  // the backup may have been compressed
   RecoveryPoint point{
@@ -316,7 +381,11 @@ Result<RecoveryPoint> Open(const Request& request, const Env& env) {
   if (!request.is_for_restore) NoteRisks(point.location.remarks, env.progress);
   if (request.opens_keys) {
     if (!point.location.base || point.location.assembled) {
-      WARDEN_ASSIGN_OR_RETURN(point.snapshot, SnapshotFile::Open(env.files, point.file));
+      const Remedy if_damaged = point.location.WithRemedy({Code::kDataLoss, ""}).remedy();
+      Result<SnapshotFile> opened = SnapshotFile::Open(env.files, point.file);
+      if (opened.status().code() == Code::kDataLoss) return opened.error().AndRemedy(if_damaged);
+      WARDEN_ASSIGN_OR_RETURN(point.snapshot, std::move(opened));
+      point.snapshot->AdviseIfDamaged(if_damaged);
       WARDEN_RETURN_IF_ERROR(CompareTrailer(env.files, point.location));
     }
     // The file is open now. Without its directory, a killed command leaves nothing behind.

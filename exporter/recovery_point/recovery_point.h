@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -22,8 +23,10 @@
 #include "exporter/config/config.h"
 #include "exporter/offsite/fetch.h"
 #include "exporter/offsite/unpacked.h"
+#include "exporter/recovery_point/point.h"
 #include "exporter/recovery_point/snapshot_file.h"
 #include "exporter/recovery_point/target.h"
+#include "exporter/recovery_point/timelines.h"
 
 namespace warden::recovery_point {
 
@@ -56,6 +59,12 @@ struct Request {
   std::shared_ptr<const archive::Base> known_base = {};
   // The quota of the restored cluster; nullopt: as the cluster had it.
   std::optional<std::uint64_t> quota_bytes = {};
+  // The command changes data, so it fails if the timeline is in doubt. Implied by is_for_restore.
+  bool needs_certainty = false;
+  std::string source_flag = "--from";  // see ChoiceSyntax
+
+  // The timeline that the words above mean, once they have been resolved (resolve.h).
+  std::optional<Timeline> timeline = {};
 
   bool writes_backup_dir() const { return is_for_restore && !is_preview; }
 };
@@ -92,7 +101,11 @@ struct Location {
   // The target within the snapshot; nullopt: the target of the request.
   std::optional<RecoveryTarget> target = {};
   Status unwritten = {};  // why "latest" is a backup, although the archive has a newer state
-  Findings remarks = {};  // about the choice of the state
+  // nullopt for a file without a manifest. If `target` is a time within the snapshot, the revision
+  // is the snapshot's until the caller has resolved that time.
+  std::optional<ResolvedPoint> point = {};
+  Status doubt = {};                            // see Resolution::doubt
+  Findings remarks = {};                        // about the choice of the state
   std::vector<backup::RevisionMark> seen = {};  // the newest revisions in the archive
   // With Request::prefers_backup: see ArchivedStates::ListNewerValues.
   std::map<std::string, std::int64_t> newer_values = {};
@@ -125,9 +138,16 @@ struct RecoveryPoint {
 // Reports the findings that are warnings or worse.
 void NoteRisks(const Findings& remarks, ProgressSink& progress);
 
+// Looks in the backup directory, and at the request's destination if it names one. kNotFound means
+// that the state is not there. It then adds the states that are there to Location::elsewhere.
+using Locator = std::function<Status(const Request&, const Env&, Location&)>;
+// Resolves the request's timeline, and searches all locations for its state. A doubt is an error if
+// the command changes data, and a warning otherwise.
+Status ResolveAndLocate(Request request, const Locator& locate, const Env& env, Location& found);
+
 // Finds the snapshot, fetches or assembles it if needed, and unpacks it.
 // kInvalidArgument: the request cannot be used. kNotFound: the backup does not exist.
-// kFailedPrecondition: the backup is in quarantine.
+// kFailedPrecondition: the backup is in quarantine, or the timeline is in doubt.
 Result<RecoveryPoint> Open(const Request& request, const Env& env);
 
 }  // namespace warden::recovery_point

@@ -3,31 +3,16 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <utility>
 
 #include "exporter/base/text.h"
-#include "exporter/offsite/rebuild.h"
 #include "exporter/recovery_point/archived.h"
 #include "exporter/recovery_point/backup_index.h"
 #include "exporter/recovery_point/lookup.h"
 
 namespace warden::recovery_point {
 namespace {
-
-// Whether the local backups or the local archive have reached the state of this copy.
-bool IsReachedLocally(const Request& request, const backup::Brief& copy, const Env& env) {
-  const auto states = ArchivedStates::Open({.cluster = *request.cluster}, env);
-  if (!states.ok()) return false;
-  const auto backups = (*states)->Backups();
-  if (!backups.ok()) return false;
-  const backup::Brief* base = archive::FindLatestBase(**backups, env.clock.Now());
-  if (base == nullptr || base->cluster_id != copy.cluster_id) return false;
-  const archive::ArchiveReader& reader = (*states)->reader();
-  const archive::History history(reader, reader.EraOf(*base));
-  return base->revision <= copy.revision && copy.revision <= history.Reach(*base->revision);
-}
 
 // A silent destination would otherwise hold up the search for minutes.
 Status CheckResponds(const config::ClusterConfig& cluster,
@@ -49,52 +34,15 @@ class CatalogSearch {
   }
 
   Result<Location> Run() {
-    const bool wants_newest = request_.source == kLatest && !request_.target.given();
-    if (wants_newest) catalog_.AddReplicas(*request_.cluster, env_);
-    const backup::Brief* newer =
-        wants_newest ? catalog_.FindLatestOffsite(env_.clock.Now()) : nullptr;
-    if (newer != nullptr && !IsReachedLocally(request_, *newer, env_)) return PreferOffsite(*newer);
-
+    if (request_.timeline && !request_.timeline->destination.empty()) {
+      return TryDestinations({Code::kNotFound, request_.timeline->Name() + " was not found"});
+    }
     Result<Location> local = Try("");
-    if (local.ok() && wants_newest) WarnOfForeignCopy(*local);
     if (local.status().code() != Code::kNotFound) return local;
     return TryDestinations(local.error());
   }
 
  private:
-  void WarnOfForeignCopy(Location& found) const {
-    const backup::Brief* foreign = catalog_.FindNewerForeign(env_.clock.Now());
-    if (foreign == nullptr || IsReachedLocally(request_, *foreign, env_)) return;
-    found.remarks.push_back(
-        {.severity = Severity::kWarning,
-         .subject = "backup",
-         .found = fmt::format("another host has uploaded the newer backup {}, which is not known "
-                              "to continue this host's history; to use it, specify its ID",
-                              foreign->id)});
-  }
-
-  Result<Location> PreferOffsite(const backup::Brief& newer) {
-    // At a destination, "latest" would be the foreign copy.
-    if (catalog_.FindNewerForeign(env_.clock.Now()) != nullptr) {
-      request_.source = newer.id;
-      start_.is_latest = false;
-    }
-    Result<Location> offsite = TryDestinations(
-        {Code::kNotFound, fmt::format("the backup directory does not have backup {}", newer.id)});
-    request_.source = kLatest;
-    start_.is_latest = true;
-    if (offsite.ok()) WarnOfForeignCopy(*offsite);
-    if (offsite.ok() || offsite.error().code() == Code::kCancelled) return offsite;
-    Result<Location> local = Try("");
-    if (local.status().code() == Code::kNotFound) return offsite;
-    if (!local.ok()) return local;
-    local->remarks.push_back({.severity = Severity::kWarning,
-                              .subject = "backup",
-                              .found = fmt::format("backup {} is newer, but cannot be fetched: {}",
-                                                   newer.id, offsite.error().message())});
-    return local;
-  }
-
   // An empty name means the backup directory alone.
   Result<Location> Try(const std::string& destination) {
     Request request = request_;
@@ -117,18 +65,10 @@ class CatalogSearch {
 
   Destinations OrderDestinations() const {
     Destinations ordered = catalog_.DestinationsFor(request_.source);
-    if (request_.source != kLatest || request_.target.given() || ordered.size() < 2) return ordered;
-    // The indexes may have been lost together with the local backups.
-    std::map<const config::DestinationConfig*, WallTime> newest;
-    for (const config::DestinationConfig* each : ordered) {
-      const auto remote = offsite::AskForCopies(*each, env_.After(kReportAnswerTime));
-      if (remote.ok() && remote->newest) newest[each] = remote->newest->manifest.created;
-      if (remote.ok()) continue;
-      env_.progress.Note(fmt::format("warning: destination {} may have a newer backup: {}",
-                                     each->name, ToSingleLine(remote.error().message())));
-    }
-    std::ranges::stable_sort(ordered, std::greater(),
-                             [&](const auto* each) { return newest[each]; });
+    std::stable_partition(
+        ordered.begin(), ordered.end(), [&](const config::DestinationConfig* each) {
+          return request_.timeline && each->name == request_.timeline->destination;
+        });
     return ordered;
   }
 

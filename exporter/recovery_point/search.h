@@ -1,7 +1,7 @@
 // Searches all locations of the catalog (backup_index.h) for the state that a request asks for.
 //
-// The backup directory comes first, so a state that it has never waits for a destination. The only
-// exception is "latest", if the catalog shows that a destination has something newer.
+// The backup directory comes first, so a state that it has never waits for a destination. The
+// exception is a request whose timeline was found at a destination (resolve.h).
 #pragma once
 
 #include <functional>
@@ -9,10 +9,6 @@
 #include "exporter/recovery_point/recovery_point.h"
 
 namespace warden::recovery_point {
-
-// Looks in the backup directory, and at the request's destination if it names one. kNotFound means
-// that the state is not there. It then adds the states that are there to Location::elsewhere.
-using Locator = std::function<Status(const Request&, const Env&, Location&)>;
 
 // Calls `locate` until a location has the state. Otherwise, the error names the nearest states of
 // all locations, and the destinations that could not be searched.

@@ -71,7 +71,8 @@ Result<std::optional<std::string>> SnapshotFile::ValueAt(const std::string& key,
 }
 
 Status SnapshotFile::CheckDigest() {
-  return digest_->result.get().WithContext(name_);
+  const Status checked = digest_->result.get().WithContext(name_);
+  return checked.code() == Code::kDataLoss ? checked.AndRemedy(if_damaged_) : checked;
 }
 
 }  // namespace warden::recovery_point

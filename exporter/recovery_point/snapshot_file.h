@@ -7,6 +7,7 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <utility>
 
 #include "exporter/base/files.h"
 #include "exporter/base/progress.h"
@@ -33,6 +34,8 @@ class SnapshotFile {
   // Waits for the digest, and returns kDataLoss if the trailer does not match. Do not trust
   // anything that was read until this succeeds. Call it only once.
   Status CheckDigest();
+  // Sets the remedy for a digest that does not match.
+  void AdviseIfDamaged(Remedy remedy) { if_damaged_ = std::move(remedy); }
 
  private:
   // The background computation, which is cancelled on destruction.
@@ -47,6 +50,7 @@ class SnapshotFile {
   std::string name_;
   std::unique_ptr<ReadableFile> file_;
   mvcc::KeySpace keys_;
+  Remedy if_damaged_;
   std::unique_ptr<Digest> digest_;  // must be last, because it reads `file_`
 };
 

@@ -341,6 +341,8 @@ Result<Plan> CreatePlan(PlanOptions options, const Env& env) {
       point.file.Named(AddClients(point.file.path(), options, api_server, env, facts)));
   WARDEN_ASSIGN_OR_RETURN(Plan plan, MakePlan(facts, cluster_options, env.clock.Now()));
   plan.assumes_data_dirs = assumes_data_dirs;
+  plan.point = point.location.point;
+  if (plan.point) plan.point->revision = plan.restored_revision();
   if (!installed.ok()) {
     // Each run examines its own host again.
     plan.remarks.insert(plan.remarks.begin(),

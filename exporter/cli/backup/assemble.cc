@@ -9,6 +9,7 @@
 #include "exporter/cli/flags/source_flags.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/recovery_point/locate_archived.h"
+#include "exporter/recovery_point/lookup.h"
 
 namespace warden::cli {
 namespace {
@@ -17,6 +18,7 @@ struct BackupAssembleFlags {
   ConfigFlags target;
   DryRunFlag dry_run;
   MomentFlags moment;
+  std::string id = "latest";
   std::string from;
   IdentityFlag identity;
   bool accepts_unproven = false;
@@ -29,15 +31,19 @@ int RunBackupAssemble(Console& console, const BackupAssembleFlags& flags) {
     return Fail(console, kUsage,
                 {Code::kInvalidArgument, "--at-time or --at-revision is required"});
   }
+  if (const Status valid = recovery_point::CheckNamesBackup(flags.id); !valid.ok())
+    return Fail(console, kUsage, valid);
   const Interruption interruption;
   CommandEnv command(console, "");
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
-  const recovery_point::Request request{.source = "latest",
+  const recovery_point::Request request{.source = flags.id,
                                         .target = flags.moment.target(),
                                         .cluster = target->cluster,
                                         .destination = flags.from,
-                                        .fetch = flags.identity.ForFetch(flags.accepts_unproven)};
+                                        .fetch = flags.identity.ForFetch(flags.accepts_unproven),
+                                        .needs_certainty = true,
+                                        .source_flag = ""};
   if (flags.dry_run.given()) {
     const auto state = PreviewState(request, command.env(interruption.token()));
     if (!state.ok()) return Fail(console, kFailed, state.error());
@@ -62,6 +68,8 @@ int RunBackupAssemble(Console& console, const BackupAssembleFlags& flags) {
 
 Run DeclareBackupAssemble(CLI::App& app) {
   auto flags = std::make_shared<BackupAssembleFlags>();
+  app.add_option("id", flags->id, "A backup on the wanted timeline, if there are several")
+      ->type_name("ID");
   flags->moment.Declare(app, "Assemble");
   flags->target.Declare(app);
   app.add_option("--destination", flags->from,

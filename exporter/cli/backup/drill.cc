@@ -17,6 +17,7 @@
 #include "exporter/cli/output/output.h"
 #include "exporter/drill/drill.h"
 #include "exporter/recovery_point/lookup.h"
+#include "exporter/recovery_point/resolve.h"
 
 namespace warden::cli {
 namespace {
@@ -157,17 +158,20 @@ int RunDrillCommand(Console& console, const DrillFlags& flags) {
     RefreshCopies(*target->cluster, flags.from, false, command, deadline);
     if (flags.from.empty()) RefreshCopiesIfUnknown(*target->cluster, flags.id, command, deadline);
   }
+  const recovery_point::Request source{.source = flags.id,
+                                       .cluster = target->cluster,
+                                       .destination = flags.from,
+                                       .fetch = {.identity_file = request->drill.age_identity_file},
+                                       .source_flag = ""};
   if (flags.dry_run.given()) {
-    const auto state = PreviewState({.source = flags.id,
-                                     .cluster = target->cluster,
-                                     .destination = flags.from,
-                                     .fetch = {.identity_file = request->drill.age_identity_file}},
-                                    command.env(interruption.token()));
+    const auto state = PreviewState(source, command.env(interruption.token()));
     if (!state.ok()) return Fail(console, kFailed, state.error());
     flags.dry_run.Report(console, flags.format.format(), "", "test restoring " + *state,
                          {{"state", *state}});
     return kSuccess;
   }
+  const auto resolved = recovery_point::ResolveAndWarn(source, command.env(interruption.token()));
+  if (!resolved.ok()) return Fail(console, kFailed, resolved.error());
   Status failure;
   const auto receipt =
       RunAndShowSteps(console, flags, *request, command.env(interruption.token()), failure);

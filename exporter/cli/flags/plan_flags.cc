@@ -186,7 +186,8 @@ Result<restore::PlanOptions> PlanFlags::Options(CommandEnv& command,
   restore::PlanOptions options{.source = {.source = snapshot_,
                                           .target = moment_.target(),
                                           .destination = from_,
-                                          .fetch = identity_.ForFetch(unproven_)}};
+                                          .fetch = identity_.ForFetch(unproven_),
+                                          .source_flag = ""}};
   WARDEN_ASSIGN_OR_RETURN(options.cluster, Wishes(command.files()));
   if (!config_.is_used() && !recovery_point::NamesBackup(snapshot_)) return options;
   WARDEN_ASSIGN_OR_RETURN(config, config_.Load(command.console()));

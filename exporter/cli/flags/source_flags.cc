@@ -95,7 +95,8 @@ Result<recovery_point::RecoveryPoint> ReadFlags::Open(const std::string& name, C
       .destination = destination_,
       .fetch = identity_.ForFetch(accepts_unverified_),
       .is_plain_file = !recovery_point::NamesBackup(name) || is_file,
-      .opens_keys = use.opens_keys};
+      .opens_keys = use.opens_keys,
+      .source_flag = ""};
   if (request.is_plain_file) return recovery_point::Open(request, command.env());
   WARDEN_RETURN_IF_ERROR(moment_.Check());
   WARDEN_ASSIGN_OR_RETURN(const config::ValidConfig config, config_.Load(command.console()));

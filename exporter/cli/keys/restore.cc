@@ -99,7 +99,8 @@ keys::SourceOptions ReadSource(const KeysRestoreFlags& flags,
                                          .destination = flags.destination,
                                          .fetch = flags.identity.ForFetch(flags.unproven),
                                          .prefers_backup = true,
-                                         .opens_keys = true}};
+                                         .opens_keys = true,
+                                         .needs_certainty = true}};
   if (flags.before.given() || !flags.has_source())
     wanted.before = {flags.before.incident, flags.before.change};
   return wanted;

@@ -94,6 +94,7 @@ struct PlanFields {
     fields("remarks", remarks);
     fields("moment", plan.moment, Presence::kOptional);
     fields("left_out", plan.left_out, Presence::kOptional);
+    fields("recovery_point", plan.point, Presence::kOptional);
   }
 };
 

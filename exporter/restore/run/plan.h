@@ -21,6 +21,7 @@
 #include "exporter/datadir/membership.h"
 #include "exporter/datadir/target.h"
 #include "exporter/mvcc/claims.h"
+#include "exporter/recovery_point/point.h"
 
 namespace warden::restore {
 
@@ -110,6 +111,8 @@ struct Plan {
   std::vector<mvcc::Claim> kept_leaders = {};
   // The Kubernetes distribution that manages these members, if any. Not stored in the file.
   std::string distribution = {};
+  // The state that is restored. nullopt: the snapshot has no manifest, or the plan is an older one.
+  std::optional<recovery_point::ResolvedPoint> point = {};
 
   // nullptr if no member has that name.
   const MemberDirectories* PlaceOf(std::string_view name) const;

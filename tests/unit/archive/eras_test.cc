@@ -32,6 +32,21 @@ TEST(HasOtherHistory, FindsAClusterThatHasComeBackBelowTheArchiveAtADestination)
       << "a second writer whose clock is ahead";
 }
 
+TEST(HasOtherHistory, FindsAForkInTheRecordsIfTheSegmentsAreEncrypted) {
+  const auto read = [](const SegmentFile&) -> Result<Segment> {
+    return Status(Code::kInvalidArgument, "the file is encrypted");
+  };
+  const Chain original = MakeFetchedChain("20260101T100000000Z-00000001", 100);
+  const auto differs_after = [&](std::int64_t link) {
+    Chain next = MakeFetchedChain("20260101T110000000Z-00000002", link - 1);
+    next.begins_with_link = true;
+    next.follows = original.id;
+    return HasOtherHistory({}, read, original, next);
+  };
+  EXPECT_FALSE(differs_after(original.covered_revision)) << "a restart";
+  EXPECT_TRUE(differs_after(original.covered_revision - 5));
+}
+
 TEST(Eras, AChainKeepsItsLaterBackupsIfTheClockWentBackBeforeAWipe) {
   const auto read = [](const SegmentFile&) -> Result<Segment> {
     return Status(Code::kNotFound, "the chains have no segments");

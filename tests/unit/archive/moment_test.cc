@@ -105,35 +105,16 @@ TEST_F(MomentTest, IsThatOfTheHistoryWhichTheClusterHadThen) {
   EXPECT_EQ(HashOf(*lost, old.last()), *mvcc::HashKv(*truth, old.last(), -1, {}));
 }
 
-TEST_F(MomentTest, LatestIsTheEndOfTheArchiveUnlessItsHistoryIsAbandoned) {
-  History history(4);
-  history.Play(10);
-  const backup::Manifest base = AddBackup(history, clock_.Now());
-  history.Play(20);
-  Record(history, *base.revision - 1, 1);
-  EXPECT_EQ(Find({})->revision, history.last());
-  Recorder recorder(store_, clock_, {});
-  ASSERT_TRUE(recorder.Resume().ok());
-  ASSERT_TRUE(recorder.End("the cluster went back", Ending::kAbandoned).ok());
-  EXPECT_EQ(Find({})->revision, base.revision);
-  EXPECT_TRUE(HasRisk(Find({})->remarks, "history"));
-  EXPECT_EQ(Find({.revision = history.last()})->revision, history.last());
-}
-
-TEST_F(MomentTest, LatestIsALaterBackupOfAClusterThatWentBack) {
+TEST_F(MomentTest, ALaterBackupBehindTheArchiveShowsARollbackOnlyWithAQuorum) {
   History history(4);
   history.Play(30);
   const backup::Manifest base = AddBackupAt(4, 10);
   Record(history, *base.revision - 1, 1);
   clock_.Advance(Seconds(60));
-  const std::string later = AddBackupAt(4, 10).id;
-  // Without a quorum, the backup may be that of a member that is behind.
-  EXPECT_EQ(Find({})->revision, history.last());
-  ASSERT_TRUE(backup::ChangeManifest(files_, catalogue_, later, [](backup::Manifest& manifest) {
-                manifest.verification_level = 3;
-              }).ok());
-  EXPECT_EQ(Find({})->revision, base.revision);
-  EXPECT_TRUE(HasRisk(Find({})->remarks, "history"));
+  backup::Manifest later = AddBackupAt(4, 10);
+  EXPECT_FALSE(IsBehindArchive(OpenReader(), later, clock_.Now())) << "its member may be behind";
+  later.verification_level = 3;
+  EXPECT_TRUE(IsBehindArchive(OpenReader(), later, clock_.Now()));
 }
 
 TEST_F(MomentTest, BeginsWithAnEarlierBackupIfItsBaseIsDamaged) {

@@ -7,8 +7,11 @@ namespace {
 
 StoreListing SidecarListing(std::int64_t revision, Seconds time) {
   StoreListing listing;
-  listing.states = {{.destination = "", .history = {.revision = revision}, .time = WallTime(time)},
-                    {.destination = "offsite", .backup_id = "shared"}};
+  listing.states.resize(2);
+  listing.states[0].history.revision = revision;
+  listing.states[0].time = WallTime(time);
+  listing.states[1].destination = "offsite";
+  listing.states[1].backup_id = "shared";
   return listing;
 }
 

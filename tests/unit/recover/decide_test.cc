@@ -134,7 +134,7 @@ TEST_F(DecideTest, ARolledBackClusterIsNeitherHealthyNorRestoredAutomatically) {
   Archive(100);
   RollBack({0, 1, 2}, 60);
   EXPECT_EQ(Choose(), "none");
-  EXPECT_TRUE(Refuses("`--from latest`"));
+  EXPECT_TRUE(Refuses("`--from B0 --at-revision 101`"));
   SetWorking({0, 1, 2});
   EXPECT_EQ(Choose(), "none");
   ExpectScreen("rolled-back");
@@ -292,7 +292,7 @@ TEST_F(DecideTest, AnEmptyClusterGetsItsHistoryBackButItsOwnWritesNeedAChoice) {
   EXPECT_EQ(decision().state, 1U);
   for (ModelMember& each : world_.members) each.log = Continue({}, 1000, 3);
   EXPECT_EQ(Choose(), "none");
-  EXPECT_TRUE(Refuses("`--at-revision 101`"));
+  EXPECT_TRUE(Refuses("--at-revision 101`"));
 }
 
 TEST_F(DecideTest, AnOldMemberThatReturnsDoesNotOutrankTheRestoredCluster) {

@@ -136,17 +136,20 @@ ClusterSurvey Observe(const World& world) {
     }
   }
   for (const ModelState& state : world.states) {
-    BackupState& stored = survey.states.emplace_back(
-        BackupState{.history = SummaryOf(state.writes, state.cluster_id, false),
-                    .time = kNow - Seconds(90),
-                    .backup_id = "B" + std::to_string(survey.states.size()),
-                    .has_archive = state.has_archive,
-                    .is_latest = survey.states.empty(),
-                    .members = ListOfWorld(world)});
+    BackupState stored;
+    stored.history = SummaryOf(state.writes, state.cluster_id, false);
+    stored.cluster_id = state.cluster_id;
+    stored.backup_id = "B" + std::to_string(survey.states.size());
+    stored.last_revision = stored.restorable_revision = stored.revision();
+    stored.began = stored.time = kNow - Seconds(90);
+    stored.has_archive = state.has_archive;
+    stored.has_newest_backup = survey.states.empty();
+    stored.members = ListOfWorld(world);
     stored.history.member_ids = IdsOf(stored.members);
     if (!state.has_archive && !state.writes.empty()) {
       stored.history.samples.entries = {{state.writes.size() + 1, state.writes.back().term}};
     }
+    survey.states.push_back(std::move(stored));
   }
   IdentifyMembers(survey.members);
   return survey;

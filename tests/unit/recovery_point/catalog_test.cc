@@ -111,7 +111,6 @@ TEST_P(SeededCatalogTest, FindsEveryStateOrNamesTheNearest) {
   if (has_index) {
     const backup::Manifest& newest = StoredUpTo(states_.size() - 1)->backup;
     EXPECT_EQ(Content({.source = "latest"}), newest.sha256);
-    EXPECT_EQ(BackupIndex(*cluster_.backup, posix_).Find("latest", Recovery())->id, newest.id);
   }
   for (std::size_t i = 0; i < states_.size(); ++i) {
     const auto& [backup, place] = states_[i];
@@ -162,11 +161,25 @@ TEST_F(CatalogTest, AMissingDestinationIsReportedAndLeavesTheLocalStates) {
                         {states_[0].backup.id, "far"}));
 }
 
+TEST_F(CatalogTest, AReaderOfADamagedBackupIsToldAboutItsCopy) {
+  Distribute({kBoth});
+  const backup::Manifest& backup = states_[0].backup;
+  std::string bytes = *posix_.ReadAll(PathOf(backup), 1 << 24);
+  bytes[bytes.find(history_.records().back().Value()) + history_.records().back().Value().size() -
+        1] ^= 1;
+  ASSERT_TRUE(WriteAtomically(posix_, PathOf(backup), bytes).ok());
+  auto point = OpenState({.source = backup.id, .opens_keys = true});
+  const Status read = point.ok() ? point->snapshot.value().CheckDigest() : point.error();
+  EXPECT_TRUE(testing::HasParts(read.message(), {"backup fetch " + backup.id}));
+}
+
 TEST_F(CatalogTest, AnotherHostsCopyDoesNotBecomeLatest) {
   Distribute({kLocal, kFar});
   ASSERT_TRUE(TheStore().SaveClaims({}).ok());
   EXPECT_EQ(Content({.source = "latest"}), states_[0].backup.sha256);
-  EXPECT_TRUE(archive::HasRisk(OpenState({.source = "latest"})->location.remarks, "backup"));
+  EXPECT_TRUE(archive::HasRisk(OpenState({.source = "latest"})->location.remarks, "history"));
+  EXPECT_TRUE(testing::HasParts(Content({.source = "latest", .is_for_restore = true}),
+                                {"choose", states_[1].backup.id, states_[0].backup.id}));
   EXPECT_EQ(Content({.source = states_[1].backup.id}), states_[1].backup.sha256);
 }
 
