@@ -240,7 +240,8 @@ warden_module(recovery_point
   USES archive backup base config etcd metrics mvcc offsite snapshot
   SOURCES archive_report.cc archived.cc leaders.cc locate_archived.cc lookup.cc other_clusters.cc
           recovery_point.cc snapshot_directory.cc snapshot_file.cc target.cc verify.cc
-          verify_destination.cc backup_index.cc copies.cc search.cc backup_deletion.cc remnants.cc)
+          verify_destination.cc backup_index.cc copies.cc search.cc backup_deletion.cc remnants.cc resolve.cc
+          timelines.cc)
 
 warden_module(restore
   LAYER procedures

@@ -219,9 +219,9 @@ warden_test(machine_test
 
 warden_test(recovery_point_test
   SOURCES recovery_point/catalog_archive_test.cc recovery_point/catalog_test.cc
-          recovery_point/other_clusters_test.cc recovery_point/recovery_point_test.cc
+          recovery_point/recovery_point_test.cc
           recovery_point/target_test.cc recovery_point/verify_test.cc recovery_point/backup_deletion_test.cc
-          recovery_point/change_log_bases_test.cc
+          recovery_point/change_log_bases_test.cc recovery_point/timelines_test.cc
   DEPENDS warden_history warden_test_databases)
 
 warden_test(restore_test
