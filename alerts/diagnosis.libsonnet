@@ -182,6 +182,7 @@ function(c, w, p)
 
     EtcdDatabaseFilling: p.incident('EtcdDatabaseFilling') {
       group: 'storage',
+      backup: true,
       headline: '%s will reach its database quota within an hour' % member,
       condition: 'The database uses over 20% of the quota, and has grown at that pace for the last minutes.',
     },

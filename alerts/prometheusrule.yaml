@@ -1072,13 +1072,13 @@ spec:
     - alert: EtcdDatabaseFilling
       expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdDatabaseFilling"}
       for: 3m
-      labels: {severity: warning}
+      labels: {backup: 'true', severity: warning}
       annotations:
         summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} will reach its database quota within an hour
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
           {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
-          {{- else }}The database uses over 20% of the quota, and has grown at that pace for the last minutes. Writes will be rejected once the database is full. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
+          {{- else }}The database uses over 20% of the quota, and has grown at that pace for the last minutes. Writes will be rejected once the database is full. First step: run `etcd-warden keys top --live=30s --cluster {{ $labels.etcd_cluster }}` to see what is being written, and stop that client.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseFilling.md
     - alert: EtcdDatabaseSizeSkew
       expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdDatabaseSizeSkew"}

@@ -144,8 +144,9 @@ std::vector<WebhookRule> DefaultRules() {
       MakeRule(RuleAction::kPinBefore,
                {R"m(alertname=~"(?i)etcd.*(Corrupt|Inconsisten|Mismatch|Divergence).*")m"}, kMonth,
                Seconds(15 * 60)),
-      MakeRule(RuleAction::kPinBefore, {R"m(alertname=~"(?i)etcd.*(Quota|NoSpace|Growth).*")m"},
-               kWeek, Seconds(3600)),
+      MakeRule(RuleAction::kPinBefore,
+               {R"m(alertname=~"(?i)etcd.*(Quota|NoSpace|Growth|DatabaseFilling).*")m"}, kWeek,
+               Seconds(3600)),
       // A failed scrape of the daemon must not back up all of its clusters at once.
       MakeRule(RuleAction::kSnapshot,
                {R"m(alertname=~"(?i)etcd.*")m", R"(severity="critical")",

@@ -82,7 +82,9 @@ constexpr auto kAlertTable = std::to_array<AlertDefinition>({
     Failure("EtcdMemberRestarting", 0s, kMembers, Urgency::kWarning,
             "Each restart disconnects the member's clients.", kReadLog),
     Failure("EtcdQuotaCritical", 5min, kSpace, Urgency::kCritical, kNearlyFull, kRunStatus),
-    Failure("EtcdDatabaseFilling", 3min, kSpace, Urgency::kWarning, kNearlyFull, kRunStatus),
+    Failure(
+        "EtcdDatabaseFilling", 3min, kSpace, Urgency::kWarning, kNearlyFull,
+        {"run ", "keys top", "--live=30s", " to see what is being written, and stop that client"}),
 
     Risk("EtcdQuotaHigh", 10min, kSpace, kNearlyFull),
     Risk("EtcdDatabaseSizeSkew", 30min, kData, "Members may have inconsistent data.",

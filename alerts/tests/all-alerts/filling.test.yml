@@ -33,12 +33,13 @@ tests:
       - eval_time: 14m
         alertname: EtcdDatabaseFilling
         exp_alerts: &filling
-          - exp_labels: {severity: warning, etcd_cluster: prod, member_id: a1}
+          - exp_labels: {severity: warning, backup: 'true', etcd_cluster: prod, member_id: a1}
             exp_annotations:
               summary: >-
                 member a1 of etcd cluster prod will reach its database quota within an hour
               description: >-
                 Writes will be rejected once the database is full. First step: run `etcd-warden
-                status --cluster prod`.
+                keys top --live=30s --cluster prod` to see what is being written, and stop that
+                client.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseFilling.md
       - {eval_time: 30m, alertname: EtcdDatabaseFilling, exp_alerts: *filling}

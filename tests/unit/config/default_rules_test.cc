@@ -2,8 +2,11 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <fstream>
+#include <sstream>
 #include <string>
 
+#include "exporter/config/yaml.h"
 #include "tests/unit/config/config_file.h"
 
 namespace warden::config {
@@ -45,20 +48,64 @@ TEST(DefaultRules, KnowTheAlertsOfEtcdsOwnMixinAndOurs) {
   EXPECT_EQ(ActionFor("KubeAPIDown", "critical"), "none");
 }
 
-// The alerts in alerts/ that have this label.
-TEST(DefaultRules, TakeABackupForEveryAlertThatSaysSo) {
-  const std::pair<const char*, const char*> cases[] = {
-      {"EtcdQuorumLost", "snapshot-all-members"}, {"EtcdSplitView", "snapshot-all-members"},
-      {"EtcdHashMismatch", "pin-before"},         {"EtcdAlarmCorrupt", "pin-before"},
-      {"EtcdRevisionDivergence", "pin-before"},   {"EtcdAlarmNoSpace", "pin-before"},
-      {"EtcdQuotaCritical", "pin-before"},        {"EtcdBackupTooOld", "snapshot"},
-      {"EtcdMemberUnreachable", "snapshot"},      {"EtcdVersionSkew", "snapshot"},
-      {"SomeAlertOfYours", "snapshot"},
-  };
-  for (const auto& [alertname, action] : cases) {
-    EXPECT_EQ(ActionFor(alertname, "warning", "true"), action) << alertname;
-    EXPECT_NE(ActionFor(alertname, "warning", "false"), "snapshot") << alertname;
+std::string ReadAlertsFile(const std::string& name) {
+  std::ostringstream text;
+  text << std::ifstream(WARDEN_SOURCE_DIR "/alerts/" + name).rdbuf();
+  return text.str();
+}
+
+std::string TextOf(const TreeNode* mapping, std::string_view key) {
+  const TreeNode* node = mapping == nullptr ? nullptr : mapping->Find(key);
+  return node == nullptr ? "" : node->text;
+}
+
+// The action that the manual's table gives for an alert that it names, or an empty string.
+std::string FindDocumentedAction(const std::string& manual, const std::string& alertname) {
+  const std::size_t table = manual.find("| Alerts | Default action |");
+  const std::size_t name = manual.find("`" + alertname + "`", table);
+  if (name > manual.find("\n\n", table)) return "";
+  const std::string_view cell = std::string_view(manual).substr(manual.find(" | ", name) + 3);
+  if (cell.starts_with("Snapshot every member")) return "snapshot-all-members";
+  return cell.starts_with("Pin the previous backup") ? "pin-before" : "none";
+}
+
+void ExpectDocumentedAction(const std::string& manual, const TreeNode& rule) {
+  const std::string name = TextOf(&rule, "alert");
+  const std::string severity = TextOf(rule.Find("labels"), "severity");
+  const std::string backup = TextOf(rule.Find("labels"), "backup");
+  std::string expected = FindDocumentedAction(manual, name);
+  if (expected.empty()) {
+    const bool is_forwarded = name.starts_with("Etcd");
+    expected = backup == "true" || (is_forwarded && severity == "critical") ? "snapshot" : "none";
   }
+  EXPECT_EQ(ActionFor(name, severity, backup), expected) << name;
+  // The manual promises a backup for every quota warning, including one that the table forgets.
+  if (TextOf(rule.Find("annotations"), "summary").find("quota") != std::string::npos) {
+    EXPECT_EQ(expected, "pin-before") << name;
+  }
+}
+
+TEST(DefaultRules, DoWhatTheManualSaysForEveryShippedAlert) {
+  const std::string manual = ReadAlertsFile("README.md");
+  int alerts = 0;
+  for (const char* file : {"etcd-warden.rules.yml", "etcd-native.rules.yml"}) {
+    Problems problems;
+    const auto root = ReadYaml(ReadAlertsFile(file), problems);
+    ASSERT_NE(root, nullptr) << file;
+    for (const TreeNode& group : root->Find("groups")->children) {
+      for (const TreeNode& rule : group.Find("rules")->children) {
+        if (rule.Find("alert") == nullptr) continue;
+        ExpectDocumentedAction(manual, rule);
+        ++alerts;
+      }
+    }
+  }
+  EXPECT_GT(alerts, 50);
+}
+
+TEST(DefaultRules, TakeABackupForAnyAlertThatAsksForOne) {
+  EXPECT_EQ(ActionFor("SomeAlertOfYours", "warning", "true"), "snapshot");
+  EXPECT_EQ(ActionFor("SomeAlertOfYours", "warning", "false"), "none");
 }
 
 TEST(DefaultRules, HoldWhatTheyAskForAndRest) {

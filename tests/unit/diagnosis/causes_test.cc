@@ -449,6 +449,7 @@ TEST_F(Causes, ADatabaseThatIsFullWithinAnHourIsReportedEarly) {
   ASSERT_FALSE(verdict.findings.empty());
   EXPECT_EQ(verdict.findings[0].alert, "EtcdDatabaseFilling");
   EXPECT_TRUE(testing::HasParts(Text(), {"31 min"}));
+  EXPECT_TRUE(verdict.findings[0].advice.Format().starts_with("run `etcd-warden keys top --live"));
 
   for (const std::size_t i : {0U, 1U, 2U}) StatusOf(i).db_bytes = 110'000'000;
   Pass(Seconds(60), [&] {
