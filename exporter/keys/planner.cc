@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "exporter/base/text.h"
+#include "exporter/keys/claims.h"
 #include "exporter/keys/conflicts.h"
 #include "exporter/keys/effects.h"
 #include "exporter/keys/forecast.h"
@@ -32,21 +32,6 @@ bool LeaveOut(const std::vector<UnrestoredKey>& losses, KeyRestorePlan& planned)
     return true;
   };
   return std::erase_if(planned.plan.differences, is_left_out) > 0;
-}
-
-// etcd's lock and election keys end with their own lease ID, as in /lock/694d7a. If the holder has
-// released the lock but kept the lease, nobody would release a restored key.
-std::vector<UnrestoredKey> FindLocks(const std::vector<Difference>& differences) {
-  std::vector<UnrestoredKey> losses;
-  for (const Difference& each : differences) {
-    const std::string lease = FormatId(static_cast<std::uint64_t>(each.lease));
-    if (each.lease == 0 || !each.key.ends_with("/" + lease)) continue;
-    losses.push_back({.key = each.key,
-                      .reason = "this is a lock or election key that may have been released; its "
-                                "holder must acquire it again",
-                      .is_failure = false});
-  }
-  return losses;
 }
 
 Result<std::vector<UnrestoredKey>> FindExpiredLeases(const std::vector<Difference>& differences,
@@ -112,7 +97,8 @@ Result<KeyRestorePlan> PlanKeys(const Past& past, const Selection& selection,
   planned.plan.revision = planned.comparison.revision;
   WARDEN_ASSIGN_OR_RETURN(planned.losses, FindReplaced(past, planned.comparison.recreated,
                                                        options.is_incident, context));
-  LeaveOut(FindLocks(differences), planned);
+  WARDEN_ASSIGN_OR_RETURN(const auto claims, FindClaimsToSkip(past, differences, context));
+  LeaveOut(claims, planned);
   if (options.keep_leases) {
     WARDEN_ASSIGN_OR_RETURN(const auto ended, FindExpiredLeases(differences, context));
     LeaveOut(ended, planned);

@@ -31,10 +31,10 @@ struct KeyRestorePlan {
   std::set<std::string> unchecked_kinds;       // written without a check for conflicts
 };
 
-// Compares the selected keys of the snapshot (`past`) with the cluster. Skips lock keys, expired
-// leases if `keep_leases` is set, finished work (finished.h), unsafe writes (volumes.h), conflicts
-// (conflicts.h), and objects that Kubernetes would delete again (forecast.h). Writes nothing, and
-// fails if the snapshot or the cluster cannot be read.
+// Compares the selected keys of the snapshot (`past`) with the cluster. Skips locks and leader keys
+// (claims.h), expired leases if `keep_leases` is set, finished work (finished.h), unsafe writes
+// (volumes.h), conflicts (conflicts.h), and objects that Kubernetes would delete again
+// (forecast.h). Writes nothing, and fails if the snapshot or the cluster cannot be read.
 Result<KeyRestorePlan> PlanKeys(const Past& past, const Selection& selection,
                                 const PlanOptions& options, const CompareContext& context);
 

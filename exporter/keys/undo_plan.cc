@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "exporter/keys/claims.h"
 #include "exporter/keys/conflicts.h"
 #include "exporter/keys/living.h"
 #include "exporter/keys/volumes.h"
@@ -253,6 +254,12 @@ Result<UndoPlan> PlanUndo(const Receipt& receipt, const CompareContext& context)
     if (context.env.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
     WARDEN_ASSIGN_OR_RETURN(const auto now, ReadKey(context.edits, key->key, context.Within()));
     if (now && IsAsRestored(*key, *now, context.encryption)) {
+      // Only an earlier version writes such a key, but its undo files remain valid.
+      WARDEN_ASSIGN_OR_RETURN(const bool selects_primary, IsLivePatroniClaim(key->key, context));
+      if (selects_primary) {
+        plan.left.push_back({.key = key->key, .reason = kPatroniClaimReason});
+        continue;
+      }
       plan.steps.push_back({&*key, now->mod_revision});
       if (!kubernetes::ParseObjectKey(key->key, now->value)) continue;
       if (key->old) {

@@ -15,42 +15,40 @@
 namespace warden::mvcc {
 namespace {
 
-// Returns the key up to its last slash, or nothing if it has no slash.
+// Patroni clears a failover request or synchronous mode by writing an empty JSON object.
+bool IsCleared(Claim::Kind kind, std::string_view value) {
+  return (kind == Claim::Kind::kPatroniSync || kind == Claim::Kind::kPatroniFailover) &&
+         value.find('"') == std::string_view::npos;
+}
+
+}  // namespace
+
 std::string_view FolderOfClaim(std::string_view key) {
   return key.substr(0, key.rfind('/') + 1);
 }
 
-std::optional<Claim::Kind> KindOfClaim(const Record& record) {
-  const std::string_view name = record.key.substr(FolderOfClaim(record.key).size());
-  if (record.is_tombstone || name.size() == record.key.size()) return std::nullopt;
+std::optional<Claim::Kind> KindOfClaim(std::string_view key, std::int64_t lease) {
+  const std::string_view name = key.substr(FolderOfClaim(key).size());
+  if (name.size() == key.size()) return std::nullopt;
   if (name == "leader") return Claim::Kind::kPatroniLeader;
-  // Patroni clears a failover request or synchronous mode by writing an empty JSON object.
-  const bool has_names = record.value.find('"') != std::string_view::npos;
-  if (name == "sync" && has_names) return Claim::Kind::kPatroniSync;
-  if (name == "failover" && has_names) return Claim::Kind::kPatroniFailover;
-  if (record.lease != 0 && name == FormatId(static_cast<std::uint64_t>(record.lease))) {
-    return Claim::Kind::kLock;
-  }
+  if (name == "sync") return Claim::Kind::kPatroniSync;
+  if (name == "failover") return Claim::Kind::kPatroniFailover;
+  if (lease != 0 && name == FormatId(static_cast<std::uint64_t>(lease))) return Claim::Kind::kLock;
   return std::nullopt;
 }
 
-// Returns the Patroni scope that the record identifies, with its trailing slash, or "".
-std::string_view ScopeOfPatroni(const Record& record) {
-  constexpr std::string_view kMembers = "members/";
+std::string_view ScopeOfPatroni(std::string_view key, std::string_view value) {
   constexpr std::size_t kSystemIdDigitsMin = 18;
-  const std::string_view folder = FolderOfClaim(record.key);
-  if (record.key.ends_with("/initialize") && record.value.size() >= kSystemIdDigitsMin &&
-      record.value.find_first_not_of("0123456789") == std::string_view::npos) {
+  const std::string_view folder = FolderOfClaim(key);
+  if (key.substr(folder.size()) == kPatroniInitializeKey && value.size() >= kSystemIdDigitsMin &&
+      value.find_first_not_of("0123456789") == std::string_view::npos) {
     return folder;
   }
-  if (folder.ends_with("/members/") &&
-      record.value.find("\"conn_url\"") != std::string_view::npos) {
-    return folder.substr(0, folder.size() - kMembers.size());
-  }
-  return {};
+  if (!folder.ends_with(kPatroniMembersFolder)) return {};
+  const std::string_view scope = folder.substr(0, folder.size() - kPatroniMembersFolder.size());
+  const bool is_member = value.find("\"conn_url\"") != std::string_view::npos;
+  return is_member && scope.ends_with('/') ? scope : std::string_view();
 }
-
-}  // namespace
 
 Result<std::vector<Claim>> FindClaims(const KeySpace& keys, std::int64_t revision,
                                       const std::stop_token& stop) {
@@ -60,15 +58,15 @@ Result<std::vector<Claim>> FindClaims(const KeySpace& keys, std::int64_t revisio
     const Record& record = entry.record;
     if (record.revision.main > revision) return false;
     if (const auto old = live.find(record.key); old != live.end()) live.erase(old);
-    if (const std::optional<Claim::Kind> kind = KindOfClaim(record)) {
+    const std::optional<Claim::Kind> kind = KindOfClaim(record.key, record.lease);
+    if (kind && !record.is_tombstone && !IsCleared(*kind, record.value)) {
       live.emplace(record.key, Claim{.kind = *kind,
                                      .key = std::string(record.key),
                                      .value = std::string(record.value),
                                      .mod_revision = record.revision.main});
     }
-    if (const std::string_view scope = ScopeOfPatroni(record); !scope.empty()) {
-      scopes.emplace(scope);
-    }
+    const std::string_view scope = ScopeOfPatroni(record.key, record.value);
+    if (!scope.empty()) scopes.emplace(scope);
     return true;
   };
   WARDEN_RETURN_IF_ERROR(keys.ForEach(visit, stop));

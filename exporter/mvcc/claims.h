@@ -3,9 +3,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <stop_token>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "exporter/base/result.h"
@@ -26,10 +28,21 @@ struct Claim {
   std::int64_t mod_revision = 0;
 };
 
+// Returns the kind of claim that a key's name suggests. A lock's key ends with its own lease ID.
+// The other kinds apply only if FolderOfClaim(key) is a Patroni scope.
+std::optional<Claim::Kind> KindOfClaim(std::string_view key, std::int64_t lease);
+// Returns the key up to and including its last slash, or nothing if it has no slash.
+std::string_view FolderOfClaim(std::string_view key);
+
+// A Patroni scope is recognized by one of these in it: the key with a PostgreSQL system ID, or a
+// key in the folder with a `conn_url`.
+inline constexpr std::string_view kPatroniInitializeKey = "initialize";
+inline constexpr std::string_view kPatroniMembersFolder = "members/";
+// Returns the scope that this key identifies, with its trailing slash, or "".
+std::string_view ScopeOfPatroni(std::string_view key, std::string_view value);
+
 // Returns the claims that are live at the revision: Patroni's first, then the locks, each sorted by
-// key. A Patroni scope is recognized by an `initialize` key with a PostgreSQL system ID, or by a
-// member with a `conn_url`. A lock's key ends with its own lease ID. Reads the records once, and
-// fails like KeySpace::ForEach.
+// key. Reads the records once, and fails like KeySpace::ForEach.
 Result<std::vector<Claim>> FindClaims(const KeySpace& keys, std::int64_t revision,
                                       const std::stop_token& stop);
 
