@@ -1,8 +1,11 @@
 #include "exporter/recover/distribution_steps.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "exporter/base/shell_word.h"
+#include "exporter/base/text.h"
 #include "exporter/machine/installed.h"
 #include "exporter/machine/listens.h"
 
@@ -143,24 +146,37 @@ class RestoreSteps {
     Add("Then: ", patch + "null}}'");
   }
 
+  // One command resets all nodes. A reset waits for the reboot, and while the other nodes have a
+  // quorum, the wiped one joins them again. Resetting them in turn would thus wipe every node and
+  // keep the old state.
   void AddTalos() {
-    const auto talosctl = [](const MemberFacts& each) {
-      return "talosctl --nodes " + ShellWord(NodeAddressOf(each));
+    const auto talosctl = [](const std::string& nodes) {
+      return "talosctl --nodes " + ShellWord(nodes);
     };
-    Add("The reset deletes the old data and all else on the partition EPHEMERAL, also backups that "
-        "a pod keeps there. Leave it out for a new node.");
+    std::vector<std::string> addresses;
+    std::ranges::transform(members_, std::back_inserter(addresses), NodeAddressOf);
+    const std::string on_all = talosctl(Join(addresses, ","));
+    Add("The reset deletes everything on the EPHEMERAL partition, including pods' local volumes. "
+        "Check that " +
+        directory_ + " and your backups are not on a control plane node.");
+    Add("Check that these are all control plane nodes, and that each responds. Add any others to "
+        "the reset, and leave out new nodes: ",
+        on_all + " get machinetype");
     for (const MemberFacts& each : members_) {
-      Add("Here, to keep its old database: ", talosctl(each) + " cp /var/lib/etcd/member/snap/db " +
-                                                  ShellWord(each.Label() + aside_suffix_));
-      Add("On Talos 1.14 or later, wipe EPHEMERAL,ETCD in the next step if this shows the type "
-          "partition: ",
-          talosctl(each) + " get volumestatus ETCD");
-      Add("Here: ",
-          talosctl(each) + " reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL");
+      Add("Keep the old database of " + each.Label() + ". If it is lost, continue without it: ",
+          talosctl(NodeAddressOf(each)) + " cp /var/lib/etcd/member/snap/db " +
+              ShellWord(each.Label() + aside_suffix_));
     }
-    Add("Wait until each node shows the state Preparing, as in: ",
-        talosctl(first_) + " service etcd");
-    Add("Here: ", talosctl(first_) + " bootstrap --recover-from=" + ShellWord(snapshot_.string()));
+    Add("On Talos 1.14 or later, wipe EPHEMERAL,ETCD in the next step if this shows the type "
+        "partition. If the nodes differ, run one reset for each kind at the same time: ",
+        on_all + " get volumestatus ETCD");
+    Add("Reset all nodes together, never one after another: ",
+        on_all + " reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL");
+    Add("Wait until every node shows the state Preparing. If one shows Running, the old cluster "
+        "has survived, so repeat the reset: ",
+        on_all + " service etcd");
+    Add("Restore the snapshot: ",
+        talosctl(addresses.front()) + " bootstrap --recover-from=" + ShellWord(snapshot_.string()));
   }
 
   static constexpr std::uint16_t kK3sPort = 6443;

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "exporter/base/resolver.h"
+#include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/recover/distribution_steps.h"
 #include "exporter/recover/dry_run.h"
@@ -265,17 +266,15 @@ TEST_F(ProposalTest, AStateThatEndsAtAGapDoesNotGetTheTimeOfTheWholeArchive) {
   EXPECT_FALSE(shows_time());
 }
 
-TEST_F(ProposalTest, EachTalosNodeIsCheckedForAnEtcdPartitionBeforeItsReset) {
-  std::string previous;
-  int resets = 0;
+// A node that is reset on its own joins the others again, so nothing would be restored.
+TEST_F(ProposalTest, TalosNodesAreCopiedFirstAndThenResetTogether) {
+  std::vector<std::string> actions;
   for (const NextStep& step : ListRestoreSteps("talos", Observe(world_).members, "/s.db", "1")) {
-    if (const std::size_t verb = step.command.find("reset"); verb != std::string::npos) {
-      EXPECT_EQ(previous, step.command.substr(0, verb) + "get volumestatus ETCD");
-      ++resets;
-    }
-    previous = step.command;
+    const auto words = Split(step.command, ' ');
+    if (words.size() < 4) continue;
+    actions.push_back(std::string(words[3]) + " " + std::to_string(Split(words[2], ',').size()));
   }
-  EXPECT_EQ(resets, 3);
+  EXPECT_EQ(Join(actions, ", "), "get 3, cp 1, cp 1, cp 1, get 3, reset 3, service 3, bootstrap 1");
 }
 
 }  // namespace
