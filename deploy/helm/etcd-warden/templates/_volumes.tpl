@@ -55,7 +55,8 @@
   emptyDir: {}
 {{- if eq (include "etcd-warden.tlsSource" .) "hostPath" }}
 - name: warden-pki
-  hostPath: {path: {{ .Values.tls.hostPath }}, type: Directory}
+  {{- /* The kubelet checks a type in its own mount namespace, which on Talos has no /system. */}}
+  hostPath: {path: {{ .Values.tls.hostPath }}{{ if not (hasPrefix "/system/" .Values.tls.hostPath) }}, type: Directory{{ end }}}
 {{- else if eq .Values.tls.source "secret" }}
 - name: warden-pki
   secret: {secretName: {{ .Values.tls.secretName }}, defaultMode: 0440}
