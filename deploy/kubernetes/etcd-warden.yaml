@@ -180,12 +180,6 @@ spec:
           volumeMounts:
           - mountPath: /opt/etcd-warden
             name: warden-node-tools
-          - mountPath: /run/secrets/etcd-warden/web
-            name: secret-web
-            readOnly: true
-          - mountPath: /run/secrets/etcd-warden/webhook
-            name: secret-webhook
-            readOnly: true
       containers:
         - name: etcd-warden
           image: "registry.example.com/etcd-warden:0.2.0"

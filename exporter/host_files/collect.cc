@@ -88,6 +88,9 @@ class Collector {
     for (const std::string& problem : selection_.problems) Omit(problem);
     for (const std::string& reason : selection_.skipped) Skip(reason);
     for (const Path& path : selection_.paths) Visit(datadir::Shortest(path), Need::kWhole);
+    for (const DerivedFile& file : selection_.derived) {
+      if (const Status added = AddDerived(file); !added.ok()) Omit(added.message());
+    }
     for (const Path& path : selection_.mounted) Visit(path, Need::kMounted);
     for (const Path& path : selection_.extras) Visit(path, Need::kExtra);
 
@@ -186,6 +189,15 @@ class Collector {
     WARDEN_RETURN_IF_ERROR(Add(path, std::move(info)));
     read_.insert(ResolveLinks(path));
     return {};
+  }
+
+  Status AddDerived(const DerivedFile& file) {
+    if (!read_.contains(ResolveLinks(file.source))) return {};  // that omission is reported
+    WARDEN_ASSIGN_OR_RETURN(PathInfo info, InspectPath(file.source));
+    const Path path = file.source.parent_path() / file.name;
+    info.entry.path = path.relative_path();
+    info.entry.content = file.content;
+    return Add(path, std::move(info));
   }
 
   Status ReadDirectory(const Path& path, Need need) {

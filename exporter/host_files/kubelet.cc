@@ -22,6 +22,7 @@ constexpr std::array kKubeletFlagFiles = {"/var/lib/kubelet/kubeadm-flags.env",
 constexpr std::array kUsualKubeletFlags = {"--config=/var/lib/kubelet/config.yaml",
                                            "--kubeconfig=/etc/kubernetes/kubelet.conf",
                                            "--cert-dir=/var/lib/kubelet/pki"};
+constexpr const char* kKubeadmConfig = "/var/lib/kubelet/config.yaml";
 // Since 1.34, `kubeadm upgrade` fails without it.
 constexpr const char* kInstanceConfig = "/var/lib/kubelet/instance-config.yaml";
 
@@ -78,13 +79,28 @@ void AddManifestDirectory(const Files::Path& path, Selection& selection) {
     selection.manifest_directories.push_back(directory);
 }
 
-Files::Path ReadStaticPodPath(Files& files, const Files::Path& config_file) {
+std::string ReadKubeletSetting(Files& files, const Files::Path& config_file, std::string_view key) {
   const auto text = ReadTextFile(files, config_file, kConfigBytesMax)
                         .IgnoreError("collecting it reports the error");
   config::Problems ignored;  // the kubelet cannot run with such a file
   const auto root = config::ReadYaml(text.value_or(""), ignored);
-  const config::TreeNode* node = root == nullptr ? nullptr : root->Find("staticPodPath");
+  const config::TreeNode* node = root == nullptr ? nullptr : root->Find(key);
   return node == nullptr ? "" : node->text;
+}
+
+// A pod cannot mount this file, because only some nodes have it. It holds a single setting, which
+// kubeadm also copies into config.yaml.
+void AddInstanceConfig(Files& files, Selection& selection) {
+  if (selection.CanSee(kInstanceConfig)) {
+    if (selection.MayExist(files, kInstanceConfig)) selection.paths.emplace_back(kInstanceConfig);
+    return;
+  }
+  const std::string endpoint =
+      ReadKubeletSetting(files, kKubeadmConfig, "containerRuntimeEndpoint");
+  if (endpoint.empty()) return;
+  selection.derived.push_back({.source = kKubeadmConfig,
+                               .name = Files::Path(kInstanceConfig).filename(),
+                               .content = "containerRuntimeEndpoint: \"" + endpoint + "\"\n"});
 }
 
 }  // namespace
@@ -97,7 +113,7 @@ void AddKubelet(Files& files, Selection& selection) {
     selection.paths.emplace_back(path);
     std::ranges::move(ReadFlagFile(files, path), std::back_inserter(words));
   }
-  if (selection.MayExist(files, kInstanceConfig)) selection.paths.emplace_back(kInstanceConfig);
+  AddInstanceConfig(files, selection);
 
   const std::vector<machine::Volume> host = {{.on_host = "/", .in_container = "/"}};
   for (const PathFlag& flag : ListPathFlags(words)) {
@@ -107,7 +123,8 @@ void AddKubelet(Files& files, Selection& selection) {
       AddWithReferences(files, flag.path, host, selection);
     if (flag.name == "cert-dir" || flag.name == "config-dir") selection.paths.push_back(flag.path);
     if (flag.name == "pod-manifest-path") AddManifestDirectory(flag.path, selection);
-    if (flag.name == "config") AddManifestDirectory(ReadStaticPodPath(files, flag.path), selection);
+    if (flag.name == "config")
+      AddManifestDirectory(ReadKubeletSetting(files, flag.path, "staticPodPath"), selection);
   }
 }
 

@@ -12,6 +12,13 @@ inline constexpr const char* kKubernetesDirectory = "/etc/kubernetes";
 inline constexpr const char* kManifestDirectory = "/etc/kubernetes/manifests";
 inline constexpr const char* kUnitDirectory = "/etc/systemd/system";
 
+// A file that a pod cannot see, but whose content follows from a file in the same directory.
+struct DerivedFile {
+  Files::Path source;  // it also provides the mode, the owner and the time
+  std::string name;
+  std::string content;
+};
+
 struct Selection {
   // A version that lacks any part of these is incomplete.
   std::vector<Files::Path> paths = {};
@@ -19,6 +26,7 @@ struct Selection {
   std::vector<Files::Path> mounted = {};
   // Useful, but not known to be needed. Large files are skipped too, and a failure is only noted.
   std::vector<Files::Path> extras = {};
+  std::vector<DerivedFile> derived = {};
   std::vector<std::string> excluded = {};  // path prefixes; a final slash matches a whole name
 
   std::vector<std::string> problems = {};  // why needed files could not be found

@@ -147,7 +147,8 @@ class NewInstallation(unittest.TestCase):
         )
         writable = {each["name"] for each in mounts if not each.get("readOnly")}
         [installer] = spec["initContainers"]
-        self.assertFalse(writable & {each["name"] for each in installer["volumeMounts"]})
+        forbidden = writable | {"secret-web", "secret-webhook", "warden-key", "warden-pki"}
+        self.assertFalse(forbidden & {each["name"] for each in installer["volumeMounts"]})
         for overlap in ("nodeTools.hostPath=/var/lib/etcd-warden/bin", "storage.hostPath=/opt/"):
             self.assertIn("nodeTools.hostPath", template(self.values, [overlap]).stderr)
 

@@ -99,9 +99,9 @@ controlPlaneFiles:
   # age public keys whose private keys are not in the cluster. With backups.drillsDecrypt=false, the default is
   # backups.ageRecipients.
   ageRecipients: []
-  # More paths on the node. List every directory outside /etc/kubernetes and /var/lib/kubelet that the static pods use,
+  # More paths on the node. List every directory outside /etc/kubernetes that the static pods or the kubelet's flags use,
   # such as /etc/haproxy; `status` reports those that are missing. Prefer directories to files, so that the pod can follow
-  # when a file is replaced.
+  # when a file is replaced. The kubelet's config.yaml, kubeadm-flags.env and pki are always included.
   paths: []
 
 # The etcd-warden configuration; see docs/reference/configuration.md. Lists are replaced, not merged. The default

@@ -129,7 +129,7 @@ TEST_F(DiscoverTest, FindsKubespraysKubeletAndEtcd) {
 }
 
 TEST_F(DiscoverTest, APathThatIsNotMountedIsNotAbsent) {
-  const Texts paths = {"/etc/haproxy/haproxy.cfg", "/var/lib/kubelet/instance-config.yaml"};
+  const Texts paths = {"/etc/haproxy/haproxy.cfg", "/var/lib/kubelet/kubeadm-flags.env"};
   WritePod("haproxy", "haproxy", {paths[0]});
   EXPECT_EQ(FindNeeded(paths), Texts());
   visible_ = {kKubernetesDirectory};

@@ -32,7 +32,7 @@
 {{- if and (.Values.controlPlaneFiles).enabled (first $clusters).backup }}
 {{- $files := dict }}
 {{- with .Values.controlPlaneFiles.ageRecipients }}{{ $_ := set $files "age_recipients" . }}{{ end }}
-{{- with .Values.controlPlaneFiles.paths }}{{ $_ := set $files "paths" . }}{{ end }}
+{{- with include "etcd-warden.addedPaths" . | fromYamlArray }}{{ $_ := set $files "paths" . }}{{ end }}
 {{- $_ := set (first $clusters).backup "files" $files }}
 {{- end }}
 {{- toYaml $clusters }}

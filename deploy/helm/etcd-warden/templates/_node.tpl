@@ -16,7 +16,7 @@ without root may be in a namespace that forbids it. */}}
 {{- end }}
 
 {{- /* Root will run what this container writes, so it mounts nothing that the daemon can change. It gets the daemon's
-variables and read-only mounts, because the endpoint, region and CA can come from a Secret. */}}
+variables and your own read-only mounts, because the endpoint, region and CA can come from a Secret. */}}
 {{- define "etcd-warden.nodeToolsContainer" -}}
 {{- with $path := include "etcd-warden.nodeTools" . }}
 {{- $daemon := include "etcd-warden.container" $ | fromYamlArray | first }}
@@ -26,28 +26,51 @@ variables and read-only mounts, because the endpoint, region and CA can come fro
 {{- range $key, $value := .storage }}{{ $args = concat $args (list "--storage" $key (toString $value)) }}{{ end }}
 {{- end }}
 {{- $mounts := list (dict "name" "warden-node-tools" "mountPath" $path) }}
+{{- $settings := toJson (list $args $daemon.env) }}
 {{- range $daemon.volumeMounts }}
-{{- if and .readOnly (not (hasPrefix "warden-" .name)) }}{{ $mounts = append $mounts . }}{{ end }}
+{{- $isLogin := and (has .name (list "secret-api" "secret-web" "secret-webhook")) (not (contains (print .mountPath "/") $settings)) }}
+{{- if and .readOnly (not (hasPrefix "warden-" .name)) (not $isLogin) }}{{ $mounts = append $mounts . }}{{ end }}
 {{- end }}
 {{- $shared := pick $daemon "image" "imagePullPolicy" "command" "env" "envFrom" "resources" "securityContext" }}
 {{- merge (dict "name" "install-node-tools" "args" $args "volumeMounts" $mounts) $shared | list | toYaml }}
 {{- end }}
 {{- end }}
 
-{{- /* The mounts of the seal-files container. A mounted file keeps its old contents when the node replaces it, so a
-configuration file is mounted through its directory. That is not worth exposing a system directory; `files seal`
-reports it when a file in one of those has been replaced.
+{{- /* The kubelet's own files, with their hostPath types. The rest of its directory holds other pods' volumes and the
+sockets of its plugins, and readOnly would protect neither. Hiding those under empty volumes is no alternative: they
+move with --root-dir, and any CSI driver can add more.
 
-The kubelet's directory is the exception. Only some nodes have instance-config.yaml, and no hostPath type can mount an
-optional file: File would keep the pod from starting, and the others would create something that breaks kubeadm. */}}
+kubeadm writes all three on every node, so OrCreate only lets the pod start on other distributions. The optional
+instance-config.yaml cannot be mounted, because an empty one breaks kubeadm; `files seal` derives it from config.yaml. */}}
+{{- define "etcd-warden.kubeletPaths" -}}
+/var/lib/kubelet/config.yaml: FileOrCreate
+/var/lib/kubelet/kubeadm-flags.env: FileOrCreate
+/var/lib/kubelet/pki: DirectoryOrCreate
+{{- end }}
+
+{{- /* controlPlaneFiles.paths, as YAML. /var/lib/kubelet stands for the kubelet's own files, which are always saved. */}}
+{{- define "etcd-warden.addedPaths" -}}
+{{- range .Values.controlPlaneFiles.paths }}
+{{- if regexMatch "^(/|/var|/var/lib|/var/lib/kubelet/(pods|plugins)(/.*)?)$" (clean .) }}
+{{- fail (print "controlPlaneFiles.paths: " . " contains other pods' volumes; list only the files or directories that the control plane needs") }}
+{{- else if ne (clean .) "/var/lib/kubelet" }}
+- {{ quote . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* The mounts of the seal-files container. A mounted file keeps its old contents when the node replaces it, so a
+configuration file is mounted through its directory. That is not worth exposing a system directory, or what may be a
+kubelet's --root-dir; `files seal` reports it when a file in one of those has been replaced. */}}
 {{- define "etcd-warden.sealedPaths" -}}
 {{- $system := print "^(/[^/]*|/var/[^/]+|/(bin|boot|dev|home|lib|lib64|proc|root|run|sbin|sys|usr|var/run|etc/systemd)/.*"
       "|/etc/(default|etcd-warden|pki|ssh|ssl|ssl/private|sysconfig|systemd)"
-      "|/var/lib/(containerd|containers|docker|etcd|etcd-warden|k0s|k0s/kubelet|rancher|rancher/[^/]+))$" }}
-{{- $paths := list "/etc/kubernetes" "/var/lib/kubelet" }}
-{{- range .Values.controlPlaneFiles.paths }}
+      "|/var/lib/(containerd|containers|docker|etcd|etcd-warden|k0s|rancher|rancher/[^/]+))$" }}
+{{- $paths := prepend (include "etcd-warden.kubeletPaths" . | fromYaml | keys | sortAlpha) "/etc/kubernetes" }}
+{{- range include "etcd-warden.addedPaths" . | fromYamlArray }}
 {{- $path := clean . }}
-{{- if and (regexMatch "\\.(ya?ml|json|conf|env)$" $path) (not (regexMatch $system (dir $path))) }}{{ $path = dir $path }}{{ end }}
+{{- $isShared := or (regexMatch $system (dir $path)) (and (eq (base (dir $path)) "kubelet") (not (hasPrefix "/etc/" $path))) }}
+{{- if and (regexMatch "\\.(ya?ml|json|conf|env)$" $path) (not $isShared) }}{{ $path = dir $path }}{{ end }}
 {{- $paths = append $paths $path }}
 {{- end }}
 {{- range $path := uniq $paths }}
@@ -73,9 +96,10 @@ optional file: File would keep the pod from starting, and the others would creat
     requests: {cpu: 1m, memory: 16Mi}
     limits: {memory: 128Mi}
   securityContext:
-    {{- /* With a shared process namespace, the extra capability also keeps the daemon out of /proc/PID/root. */}}
+    {{- /* The capability reads files that root does not own, and keeps the daemon out of /proc/PID/root in a shared
+    process namespace. DAC_READ_SEARCH would do both, but also opens files outside the mounts, by handle. */}}
     {{- $security := include "etcd-warden.securityContext" . | fromYaml }}
-    {{- $_ := set $security.capabilities "add" (list "DAC_READ_SEARCH") }}
+    {{- $_ := set $security.capabilities "add" (list "DAC_OVERRIDE") }}
     {{- toYaml $security | nindent 4 }}
   volumeMounts:
     - {name: warden-config, mountPath: /etc/etcd-warden, readOnly: true}
@@ -84,10 +108,6 @@ optional file: File would keep the pod from starting, and the others would creat
     - name: warden-files-{{ $index }}
       mountPath: {{ quote $path }}
       readOnly: true
-      {{- if eq $path "/var/lib/kubelet" }}
-      {{- /* Otherwise the container would keep other pods' volumes mounted after the kubelet has released them. */}}
-      mountPropagation: HostToContainer
-      {{- end }}
     {{- end }}
 {{- end }}
 {{- end }}
@@ -103,7 +123,8 @@ optional file: File would keep the pod from starting, and the others would creat
 {{- range $index, $path := include "etcd-warden.sealedPaths" . | fromYamlArray }}
 - name: warden-files-{{ $index }}
   {{- /* Without a type, the runtime would create a directory in place of a missing file. */}}
-  hostPath: {path: {{ quote $path }}{{ if regexMatch "\\.(ya?ml|env)$" $path }}, type: File{{ end }}}
+  {{- $type := get (include "etcd-warden.kubeletPaths" $ | fromYaml) $path | default (ternary "File" "" (regexMatch "\\.(ya?ml|env)$" $path)) }}
+  hostPath: {path: {{ quote $path }}{{ with $type }}, type: {{ . }}{{ end }}}
 {{- end }}
 {{- end }}
 {{- end }}
