@@ -103,7 +103,9 @@ class SealContainer(unittest.TestCase):
         run("age-keygen", "-o", self.key)
         recipient = run("age-keygen", "-y", self.key).stdout.strip()
         objects = rendered(values("default"), *list_settings(recipient=recipient))
-        self.write("/config/etcd-warden.yaml", one(objects, "ConfigMap")["data"]["etcd-warden.yaml"])
+        self.write(
+            "/config/etcd-warden.yaml", one(objects, "ConfigMap")["data"]["etcd-warden.yaml"]
+        )
         (self.node / "run/etcd-warden-files").mkdir(parents=True)
         [self.spec] = pod_specs(objects)
 
