@@ -276,7 +276,7 @@ warden_module(keys
   USES backup base etcd history kubernetes mvcc recovery_point
   SOURCES comparison.cc conflicts.cc effects.cc finished.cc forecast.cc living.cc losses.cc order.cc past.cc planner.cc
           readability.cc receipt.cc related.cc restore.cc restorer.cc room.cc selection.cc source.cc transactions.cc
-          undo.cc undo_plan.cc volumes.cc)
+          undo.cc undo_plan.cc volumes.cc claims.cc)
 
 warden_module(upkeep
   LAYER procedures
@@ -286,7 +286,7 @@ warden_module(upkeep
           member_change.cc member_guard.cc membership.cc occupancy.cc old_data.cc readiness.cc reclaim.cc
           render.cc replace.cc replace_journal.cc replace_member.cc replace_plan.cc replace_target.cc
           replace_text.cc rescue.cc space.cc
-          space_plan.cc)
+          space_plan.cc stale_members.cc)
 
 warden_module(recover
   LAYER procedures

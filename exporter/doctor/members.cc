@@ -10,6 +10,7 @@
 #include "exporter/base/version.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/etcd/v2_keys.h"
+#include "exporter/upkeep/stale_members.h"
 
 namespace warden::doctor {
 namespace {
@@ -64,6 +65,16 @@ Findings CheckV2Keys(etcd::Cluster& cluster, const etcd::ClusterView& view,
   return checks;
 }
 
+Findings CheckStaleMembers(const upkeep::Look& state, etcd::Cluster& cluster, const Env& env) {
+  const Status checked = upkeep::CheckNoStaleMembers(state, cluster, env);
+  if (checked.ok()) return {};
+  return {
+      {.severity = checked.Is(upkeep::kStaleMember) ? Severity::kWarning : Severity::kNotChecked,
+       .subject = "stale members",
+       .found = checked.cause(),
+       .advice = checked.remedy()}};
+}
+
 std::vector<std::string> CompareMembers(const etcd::MemberList& in_database,
                                         const etcd::MemberList& in_cluster) {
   std::vector<std::string> faults;
@@ -107,8 +118,9 @@ Findings CheckUpgrade(const config::ClusterConfig& cluster, const etcd::ClusterV
                 .found = "the member list in the database is right"};
   if (!faults.empty()) {
     check.severity = Severity::kWarning;
-    check.found = "etcd 3.6 would not start, because its database has a wrong member list: " +
-                  Join(faults, ", ");
+    check.found =
+        "etcd 3.6 could fail to start or crash, because the database has a wrong member list: " +
+        Join(faults, ", ");
     check.advice =
         "before the upgrade to 3.6, run the newest etcd 3.5 on all members: 3.5.26 and newer "
         "correct the list";

@@ -5,12 +5,14 @@
 #include <string>
 #include <vector>
 
+#include "exporter/base/env.h"
 #include "exporter/base/files.h"
 #include "exporter/base/finding.h"
 #include "exporter/config/config.h"
 #include "exporter/etcd/cluster.h"
 #include "exporter/etcd/view.h"
 #include "exporter/upkeep/founders.h"
+#include "exporter/upkeep/look.h"
 
 namespace warden::doctor {
 
@@ -21,6 +23,9 @@ Findings CheckSettings(const std::vector<upkeep::LocalMember>& members);
 // Warns if the cluster has keys of the API v2, which no backup has.
 Findings CheckV2Keys(etcd::Cluster& cluster, const etcd::ClusterView& view,
                      const Deadline& deadline);
+
+// Warns if etcd lists members that Raft does not know, whose removal would crash the cluster.
+Findings CheckStaleMembers(const upkeep::Look& state, etcd::Cluster& cluster, const Env& env);
 
 // Warns before an upgrade from etcd 3.5 to 3.6 if the database has other members than the cluster.
 // etcd 3.6 uses the list in the database, and does not start with a wrong one. The newest backup

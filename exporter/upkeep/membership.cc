@@ -7,6 +7,7 @@
 #include "exporter/base/version.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/metrics/instruments.h"
+#include "exporter/upkeep/stale_members.h"
 
 namespace warden::upkeep {
 namespace {
@@ -163,12 +164,20 @@ Status Membership::Remove(std::uint64_t id, const Guard& guard) const {
     const etcd::Member* member = state.Find(id);
     if (member == nullptr) return {};
     WARDEN_RETURN_IF_ERROR(guard(state));
-    if (!std::exchange(is_reported, true)) {
+    if (!is_reported) {
+      // Plans check this too, but a resumed replacement or a recovery may not have.
+      const Env quiet = context_.env.WithProgress(NoProgress());
+      WARDEN_RETURN_IF_ERROR(
+          CheckIsNotStale(id, state, context_.cluster, quiet).WithCode(Code::kAborted));
+      is_reported = true;
       context_.env.progress.Step("remove the member " + etcd::Describe(*member) +
                                  " from the cluster");
     }
     WARDEN_ASSIGN_OR_RETURN(const config::Endpoint via, ChooseEndpoint(state, id));
-    return AfterCall(context_.upkeep.Remove(via, id, Soon()));
+    const std::optional<etcd::RpcError> error = context_.upkeep.Remove(via, id, Soon());
+    if (error)
+      WARDEN_RETURN_IF_ERROR(CheckSurvivedRemoval(id, state, context_.cluster, context_.env));
+    return AfterCall(error);
   });
 }
 

@@ -18,6 +18,7 @@
 #include "exporter/upkeep/readiness.h"
 #include "exporter/upkeep/replace.h"
 #include "exporter/upkeep/replace_text.h"
+#include "exporter/upkeep/stale_members.h"
 
 namespace warden::upkeep {
 namespace {
@@ -189,6 +190,8 @@ Result<ReplaceOutcome> PlanAllSteps(const Look& state, const ReplaceOptions& opt
   WARDEN_ASSIGN_OR_RETURN(const Replacement replacement,
                           JudgeMember(state, compare_hashes, options, context));
   const std::string name = target.replaces.empty() ? replacement.member : target.replaces;
+  WARDEN_RETURN_IF_ERROR(CheckIsNotStale(replacement.old_id, state, context.cluster, context.env)
+                             .WithContext("replace " + name));
   ProgressSink& progress = context.env.progress;
   progress.Step("member " + name + ": " + replacement.found.Format(progress.printer()));
   // An operator who names an unreachable member on its successor's host, or with --manual, has

@@ -116,7 +116,7 @@ warden_test(keys_test
           keys/receipt_test.cc keys/restore_test.cc keys/restorer_test.cc keys/room_test.cc
           keys/source_test.cc
           kubernetes/decode_test.cc kubernetes/encryption_test.cc kubernetes/selector_test.cc
-          keys/large_selection_test.cc
+          keys/large_selection_test.cc keys/claims_test.cc
   DEPENDS warden_keys warden_test_databases)
 
 warden_test(history_test
@@ -254,6 +254,7 @@ warden_test(upkeep_test
           upkeep/disk_room_test.cc upkeep/maintenance_test.cc
           upkeep/member_change_test.cc upkeep/occupancy_test.cc upkeep/reclaim_test.cc upkeep/render_test.cc
           upkeep/replace_plan_test.cc upkeep/replace_test.cc upkeep/rescue_test.cc upkeep/space_plan_test.cc
+          upkeep/stale_members_test.cc
   DEPENDS warden_upkeep warden_test_databases)
 
 warden_test(recover_test

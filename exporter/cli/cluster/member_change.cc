@@ -15,6 +15,7 @@
 #include "exporter/cli/output/output.h"
 #include "exporter/upkeep/claim.h"
 #include "exporter/upkeep/readiness.h"
+#include "exporter/upkeep/stale_members.h"
 
 namespace warden::cli {
 namespace {
@@ -67,6 +68,13 @@ Status ChangeMember(Console& console, const ChangeFlags& flags, const Clock& clo
   if (change.kind == ChangeKind::kUpdate) {
     SystemResolver resolver(clock);
     upkeep::FindClosedUrls(cluster_state, change.peer_urls, resolver, clock, context.env.stop);
+  }
+  if (change.kind == ChangeKind::kRemove) {
+    // This comes first, because stale members distort the plan's count of voting members.
+    WARDEN_ASSIGN_OR_RETURN(const etcd::Member* member, cluster_state.FindNamed(change.member));
+    WARDEN_RETURN_IF_ERROR(
+        upkeep::CheckIsNotStale(member->id, cluster_state, context.cluster, context.env)
+            .WithContext("remove " + change.member));
   }
   WARDEN_ASSIGN_OR_RETURN(upkeep::ChangePlan plan, upkeep::PlanChange(change, cluster_state));
   progress.Step((plan.is_needed ? "plan: " : "") + plan.summary);
