@@ -27,7 +27,7 @@ using backup::TimedStage;
 
 // A packed file, and for the time that it takes a place in the spool.
 struct Package {
-  Files::Path path;
+  Files::Path path;  // empty: there is no room for it, so it is packed again during the upload
   Packed packed;
   std::unique_ptr<TemporaryFile> spooled = {};
 };
@@ -63,6 +63,20 @@ Result<Package> MakePackage(const CopySource& source, const backup::Manifest& ba
                          packed.encrypt_duration);
   }
   return Package{path, std::move(packed), std::make_unique<TemporaryFile>(context.env.files, path)};
+}
+
+// A full disk must not stop uploads, because they are what lets an offload free space. The first
+// pass finds the size, and finds damage before anything is overwritten at the destination.
+Result<Package> MakePackageOrMeasure(const CopySource& source, const backup::Manifest& backup,
+                                     const config::DestinationConfig& destination,
+                                     const CopyContext& context, const Deadline& deadline) {
+  Result<Package> package = MakePackage(source, backup, destination, context, deadline);
+  if (package.status().code() != Code::kResourceExhausted) return package;
+  const Sink discard = [](std::span<const std::byte> /*bytes*/) { return Status(); };
+  WARDEN_ASSIGN_OR_RETURN(Packed packed,
+                          PackInto(discard, context.env.files, source.directory / backup.file,
+                                   backup.sha256, PackOptionsOf(destination), deadline));
+  return Package{{}, std::move(packed)};
 }
 
 // The manifest as it is at the destination, where holds and notes may change no more.
@@ -178,11 +192,13 @@ Result<backup::Manifest> CopyBackup(const CopySource& source, const backup::Mani
                                     DestinationStore& store, const CopyContext& context,
                                     const Deadline& deadline) {
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys, DigestKeys::Read(source.manifest_key_file));
-  const auto pack = [&] { return MakePackage(source, backup, destination, context, deadline); };
+  const auto pack = [&] {
+    return MakePackageOrMeasure(source, backup, destination, context, deadline);
+  };
   WARDEN_ASSIGN_OR_RETURN(
-      const Package package,
+      Package package,
       disk::RunHeavy(context.env.files, {source.directory, backup.size_bytes}, deadline, pack));
-  const Packed& packed = package.packed;
+  Packed& packed = package.packed;
   backup::Manifest copy = backup;
   if (destination.encrypts()) copy.contents = snapshot::WithoutNames(std::move(copy.contents));
   copy.stored = {.file = backup.file + packed.suffix,
@@ -197,15 +213,24 @@ Result<backup::Manifest> CopyBackup(const CopySource& source, const backup::Mani
                                  .IgnoreError("a replacement host then keeps the copy")
                                  .value_or("");
   const SteadyTime start = context.env.clock.Steady();
+  const auto pack_again = [&](const Sink& sink) {
+    return PackInto(sink, context.env.files, source.directory / backup.file, backup.sha256,
+                    PackOptionsOf(destination), deadline);
+  };
   const auto send = [&] {
+    if (package.path.empty()) {
+      return SendStream(destination, pack_again, copy.stored->file, packed, deadline);
+    }
     return SendFile(destination, package.path, copy.stored->file, packed, deadline);
   };
   Result<std::string> sent = disk::RunBulk(packed.size_bytes, send);
-  if (!sent.ok() && snapshot::FindStoredFile(context.env.files, package.path) != package.path) {
+  if (!sent.ok() && !package.path.empty() &&
+      snapshot::FindStoredFile(context.env.files, package.path) != package.path) {
     // The backup was compressed during the upload. The next attempt uses the spool.
     return CopyBackup(source, backup, destination, store, context, deadline);
   }
   WARDEN_ASSIGN_OR_RETURN(copy.stored->proof, std::move(sent));
+  copy.stored->sha256 = packed.digests.sha256;
   WARDEN_ASSIGN_OR_RETURN(const bool is_ours, IsOurs(source, backup, keys, context.env.files));
   backup::Sign(copy, is_ours ? keys : DigestKeys());
   WARDEN_RETURN_IF_ERROR(UploadManifest(source, copy, destination, context, deadline));

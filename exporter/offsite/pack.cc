@@ -137,10 +137,20 @@ std::string SuffixOf(const PackOptions& options) {
 Result<Packed> Pack(Files& files, const Files::Path& from, std::string_view sha256,
                     const Files::Path& to, const PackOptions& options, const Deadline& deadline) {
   const std::string context = "pack " + from.string();
+  WARDEN_ASSIGN_OR_RETURN(const auto file, NewFile::Create(files, to).WithContext(context));
+  const Sink append = [&](std::span<const std::byte> bytes) { return file->Append(bytes); };
+  WARDEN_ASSIGN_OR_RETURN(Packed packed, PackInto(append, files, from, sha256, options, deadline));
+  WARDEN_RETURN_IF_ERROR(file->Commit().WithContext(context));
+  return packed;
+}
+
+Result<Packed> PackInto(const Sink& sink, Files& files, const Files::Path& from,
+                        std::string_view sha256, const PackOptions& options,
+                        const Deadline& deadline) {
+  const std::string context = "pack " + from.string();
   WARDEN_RETURN_IF_ERROR(CheckOptions(options).WithContext(context));
   WARDEN_ASSIGN_OR_RETURN(const auto reader,
                           Reader::Open(files, from, sha256, deadline).WithContext(context));
-  WARDEN_ASSIGN_OR_RETURN(const auto file, NewFile::Create(files, to).WithContext(context));
 
   std::optional<Compressor> compressor;
   Source source = [&] { return reader->Next(); };
@@ -149,22 +159,23 @@ Result<Packed> Pack(Files& files, const Files::Path& from, std::string_view sha2
     source = [&] { return compressor->Next(); };
   }
   Digester digester;
-  const Sink sink = [&](std::span<const std::byte> bytes) -> Status {
+  std::uint64_t size_bytes = 0;
+  const Sink write = [&](std::span<const std::byte> bytes) -> Status {
     if (options.before_write) WARDEN_RETURN_IF_ERROR(options.before_write(bytes.size()));
     digester.Add(bytes);
-    return file->Append(bytes);
+    size_bytes += bytes.size();
+    return sink(bytes);
   };
   const SteadyTime started = SystemClock().Steady();
   const Status packed = options.encrypts()
                             ? EncryptWithAge(options.age_recipients, options.age_recipients_file,
-                                             std::move(source), sink, deadline)
-                            : Pump(source, sink);
+                                             std::move(source), write, deadline)
+                            : Pump(source, write);
   if (!packed.ok()) return packed.WithContext(context);
   const Nanoseconds took = SystemClock().Steady() - started;
   const Nanoseconds compressing = compressor ? compressor->duration() : Nanoseconds(0);
-  if (Status done = file->Commit(); !done.ok()) return std::move(done).WithContext(context);
   return Packed{.suffix = SuffixOf(options),
-                .size_bytes = file->size_bytes(),
+                .size_bytes = size_bytes,
                 .digests = digester.Finish(),
                 .compress_duration = compressing,
                 .encrypt_duration = options.encrypts() ? took - compressing : Nanoseconds(0)};

@@ -49,6 +49,11 @@ std::string SuffixOf(const PackOptions& options);
 Result<Packed> Pack(Files& files, const Files::Path& from, std::string_view sha256,
                     const Files::Path& to, const PackOptions& options, const Deadline& deadline);
 
+// The same without a file. `sink` has seen most of the bytes by the time that damage is found.
+Result<Packed> PackInto(const Sink& sink, Files& files, const Files::Path& from,
+                        std::string_view sha256, const PackOptions& options,
+                        const Deadline& deadline);
+
 // Whether age takes all recipients: it is given nothing to encrypt, and what it says is thrown
 // away.
 Status CheckRecipients(const PackOptions& options, const Deadline& deadline);

@@ -4,6 +4,7 @@
 
 #include "exporter/offsite/abilities.h"
 #include "exporter/offsite/copy.h"
+#include "exporter/offsite/pipe.h"
 
 namespace warden::offsite {
 namespace {
@@ -32,6 +33,27 @@ Status ReadBatchBack(const Rclone& rclone, Files& files, const UploadBatch& batc
   return {};
 }
 
+Result<std::string> VerifyUpload(const config::DestinationConfig& destination,
+                                 const std::string& name, const Packed& packed,
+                                 const Deadline& deadline) {
+  const Rclone rclone = MakeRclone(destination);
+  const bool must_read = AbilitiesOf(destination).must_read;
+  const auto stat = rclone.Stat(name, deadline);
+  if (IsRefused(stat.status()) && !must_read) return std::string();
+  if (!stat.ok()) return stat.error();
+  if (!*stat) return UploadDiffers(name, "the file is missing");
+  WARDEN_ASSIGN_OR_RETURN(const Proof proof, Prove(**stat, packed));
+  if (proof == Proof::kHash && destination.proof == config::CopyProof::kHash) {
+    return std::string("hash");
+  }
+
+  const Result<std::string> sha256 = rclone.HashWhole(name, deadline);
+  if (IsRefused(sha256.status()) && !must_read) return std::string();
+  if (!sha256.ok()) return sha256.error();
+  if (*sha256 != packed.digests.sha256) return UploadDiffers(name, "its SHA-256 is " + *sha256);
+  return std::string("full");
+}
+
 }  // namespace
 
 config::DestinationConfig WithSubfolder(config::DestinationConfig destination,
@@ -52,24 +74,30 @@ Status SendBatch(const config::DestinationConfig& destination, Files& files,
 Result<std::string> SendFile(const config::DestinationConfig& destination, const Files::Path& from,
                              const std::string& name, const Packed& packed,
                              const Deadline& deadline) {
-  const Rclone rclone = MakeRclone(destination);
-  WARDEN_RETURN_IF_ERROR(rclone.Upload(from, name, deadline));
+  WARDEN_RETURN_IF_ERROR(MakeRclone(destination).Upload(from, name, deadline));
+  return VerifyUpload(destination, name, packed, deadline);
+}
 
-  const bool must_read = AbilitiesOf(destination).must_read;
-  const auto stat = rclone.Stat(name, deadline);
-  if (IsRefused(stat.status()) && !must_read) return std::string();
-  if (!stat.ok()) return stat.error();
-  if (!*stat) return UploadDiffers(name, "the file is missing");
-  WARDEN_ASSIGN_OR_RETURN(const Proof proof, Prove(**stat, packed));
-  if (proof == Proof::kHash && destination.proof == config::CopyProof::kHash) {
-    return std::string("hash");
-  }
-
-  const Result<std::string> sha256 = rclone.HashWhole(name, deadline);
-  if (IsRefused(sha256.status()) && !must_read) return std::string();
-  if (!sha256.ok()) return sha256.error();
-  if (*sha256 != packed.digests.sha256) return UploadDiffers(name, "its SHA-256 is " + *sha256);
-  return std::string("full");
+Result<std::string> SendStream(const config::DestinationConfig& destination,
+                               const std::function<Result<Packed>(const Sink&)>& pack,
+                               const std::string& name, Packed& packed, const Deadline& deadline) {
+  const auto produce = [&](const Sink& sink) -> Status {
+    const Sink paced = [&](std::span<const std::byte> bytes) {
+      // rclone enforces the limit, but a stream to a directory does not pass through it.
+      if (destination.bandwidth_limit > 0 && destination.remote.starts_with('/')) {
+        Pause(Nanoseconds(bytes.size() * 1'000'000'000 / destination.bandwidth_limit),
+              deadline.stop);
+      }
+      return sink(bytes);
+    };
+    WARDEN_ASSIGN_OR_RETURN(packed, pack(paced));
+    return {};
+  };
+  const auto consume = [&, size_bytes = packed.size_bytes](Source source) {
+    return MakeRclone(destination).UploadStream(std::move(source), size_bytes, name, deadline);
+  };
+  WARDEN_RETURN_IF_ERROR(RunPipe(produce, consume));
+  return VerifyUpload(destination, name, packed, deadline);
 }
 
 }  // namespace warden::offsite

@@ -30,4 +30,10 @@ Result<std::string> SendFile(const config::DestinationConfig& destination, const
                              const std::string& name, const Packed& packed,
                              const Deadline& deadline);
 
+// As SendFile, for what `pack` writes, which must be `packed.size_bytes` long. Needs no disk space.
+// Updates `packed`, because each encryption gives other bytes.
+Result<std::string> SendStream(const config::DestinationConfig& destination,
+                               const std::function<Result<Packed>(const Sink&)>& pack,
+                               const std::string& name, Packed& packed, const Deadline& deadline);
+
 }  // namespace warden::offsite
