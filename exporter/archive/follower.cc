@@ -161,7 +161,7 @@ std::vector<snapshot::Source> Follower::ListCandidates(
 
 Status Follower::CheckFreeSpace() {
   WARDEN_RETURN_IF_ERROR(context_.env.files.MakeDirectories(store_.directory()));
-  return store_.CheckSpace(disk::Purpose::kOptional, std::exchange(unchecked_bytes_, 0));
+  return store_.CheckSpaceToRecord(std::exchange(unchecked_bytes_, 0));
 }
 
 Status Follower::BeginWatch(const std::stop_token& stop) {

@@ -73,6 +73,7 @@ class Keeper final : public backup::ArchiveWindow {
   // Thread-safe: they wait for the end of Run.
   Result<std::vector<backup::ArchiveCut>> ListCuts() override;
   Status CutBefore(const std::string& base) override;
+  void BorrowRoom(std::uint64_t bytes) override { store_.BorrowRoom(bytes); }  // thread-safe
 
  private:
   using Bases = std::vector<const backup::Brief*>;
@@ -123,10 +124,11 @@ class Keeper final : public backup::ArchiveWindow {
   std::set<std::string> noticed_;  // the ids of mass deletions
   std::vector<deletions::DeletionIncident>
       unkept_;  // mass deletions whose earlier state is not pinned yet
+  std::vector<deletions::DeletionIncident> past_deletions_;  // for FindMassDeletions
   SteadyTime keep_again_{};
   const WallTime started_ = context_.env.clock.Now();
   Mutex counting_mutex_;
-  // The last one in which NoticeUnseenDeletion found a deletion.
+  // The last one whose snapshot NoticeUnseenDeletion has read.
   std::string counted_backup_ WARDEN_GUARDED_BY(counting_mutex_);
   Recorded seen_;
   SteadyTime looked_{};

@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <unordered_set>
 #include <utility>
 
+#include "exporter/archive/bases.h"
 #include "exporter/backup/changes.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
@@ -17,7 +19,8 @@ namespace warden::archive {
 namespace {
 
 constexpr int kUsualRepetitions = 3;
-constexpr std::chrono::hours kUsualWithin{24};
+constexpr std::chrono::days kUsualWithin{7};
+constexpr std::size_t kRememberedMax = 200;
 
 // Cluster-scoped resources have a lower threshold, because they have few objects and each one
 // affects the whole cluster.
@@ -48,24 +51,6 @@ bool IsPrecedent(const deletions::DeletionIncident& earlier,
          (is_young || earlier.namespaces == incident.namespaces);
 }
 
-// Pins the last backup before the incident, so that neither retention nor thinning deletes it.
-Status PinClosestBackup(const deletions::DeletionIncident& incident, Files& files,
-                        const Files::Path& backup_dir) {
-  WARDEN_ASSIGN_OR_RETURN(
-      const backup::SummaryPtr summary,
-      backup::SummaryCache::Of(files, backup_dir)->Read(backup::Freshness::kNames));
-  const auto closest = std::ranges::find_if(summary->backups, [&](const backup::Brief& each) {
-    return each.verified() && each.revision < incident.first_revision &&
-           each.started <= incident.began;
-  });
-  if (closest == summary->backups.end()) return {};
-  backup::Hold pin =
-      backup::Hold::Of(backup::PinKind::kNearDeletion, incident.began,
-                       incident.began + kAssembledHold, "the exact state could not be assembled");
-  pin.incident = incident.id;
-  return backup::Pin(files, backup_dir, closest->id, pin).status();
-}
-
 // Returns nullopt for old manifests, which have no key count.
 Result<std::optional<std::uint64_t>> CountKeys(Files& files, const Files::Path& backup_dir,
                                                const std::string& id) {
@@ -74,6 +59,60 @@ Result<std::optional<std::uint64_t>> CountKeys(Files& files, const Files::Path& 
   const Json& contents = manifest.contents;
   const bool is_known = contents.contains(live) && contents[live].is_number_unsigned();
   return is_known ? std::optional(contents[live].get<std::uint64_t>()) : std::nullopt;
+}
+
+// The live keys that go away on their own.
+Result<std::uint64_t> CountExpiringKeys(Files& files, const Files::Path& backup_dir,
+                                        const std::string& id) {
+  WARDEN_ASSIGN_OR_RETURN(const OpenSnapshot snapshot,
+                          OpenSnapshotFile(files, backup_dir / backup::SnapshotName(id)));
+  std::unordered_set<std::size_t> hashes;
+  const auto count = [&](const mvcc::Entry& entry) {
+    const mvcc::Record& record = entry.record;
+    const std::size_t hash = std::hash<std::string_view>()(record.key);
+    const auto object = kubernetes::ParseKey(record.key);
+    const bool is_transient =
+        object && kubernetes::HasUsualRoot(record.key) && object->is_transient();
+    hashes.erase(hash);
+    if (!record.is_tombstone && (record.lease != 0 || is_transient)) hashes.insert(hash);
+    return true;
+  };
+  WARDEN_RETURN_IF_ERROR(snapshot.keys->ForEach(count, {}));
+  return hashes.size();
+}
+
+// The exact state makes the closest backup, and the archive after it, dispensable.
+Status UnpinClosestBackup(const std::string& incident, Files& files,
+                          const Files::Path& backup_dir) {
+  WARDEN_ASSIGN_OR_RETURN(
+      const backup::SummaryPtr summary,
+      backup::SummaryCache::Of(files, backup_dir)->Read(backup::Freshness::kFiles));
+  const auto is_its_pin = [&](const backup::Hold& pin) {
+    return pin.kind == backup::PinKind::kNearDeletion && pin.incident == incident;
+  };
+  const auto unpin = [&](backup::Manifest& manifest) { std::erase_if(manifest.holds, is_its_pin); };
+  for (const backup::Brief& each : summary->backups) {
+    if (std::ranges::none_of(each.holds, is_its_pin)) continue;
+    WARDEN_RETURN_IF_ERROR(backup::ChangeManifest(files, backup_dir, each.id, unpin).status());
+  }
+  return {};
+}
+
+// Adds the large incidents to `memory`, and returns all incidents from both.
+std::vector<deletions::DeletionIncident> Remember(
+    std::vector<deletions::DeletionIncident> incidents, std::uint64_t keys_min,
+    std::vector<deletions::DeletionIncident>& memory) {
+  for (const deletions::DeletionIncident& each : incidents) {
+    if (!IsLarge(each, (keys_min + 1) / 2)) continue;  // a precedent can be half as large
+    std::erase_if(memory, [&](const auto& known) { return known.id == each.id; });
+    memory.push_back(each);
+  }
+  if (memory.size() > kRememberedMax) memory.erase(memory.begin(), memory.end() - kRememberedMax);
+  for (const deletions::DeletionIncident& each : memory) {
+    if (std::ranges::count(incidents, each.id, &deletions::DeletionIncident::id) > 0) continue;
+    incidents.push_back(each);
+  }
+  return incidents;
 }
 
 // Returns the snapshot that precedes `after`. Returns nullptr if a restore or a rollback lies
@@ -97,12 +136,14 @@ const backup::Brief* FindSnapshotBefore(const backup::Summary& summary,
 }  // namespace
 
 std::vector<deletions::DeletionIncident> FindMassDeletions(
-    const std::vector<deletions::DeletionIncident>& incidents, std::uint64_t keys_min) {
+    const std::vector<deletions::DeletionIncident>& incidents, std::uint64_t keys_min,
+    std::vector<deletions::DeletionIncident>& memory) {
+  const auto known = Remember(incidents, keys_min, memory);
   std::vector<deletions::DeletionIncident> found;
   for (const deletions::DeletionIncident& each : incidents) {
     if (!IsLarge(each, keys_min)) continue;
     const auto similar =
-        std::ranges::count_if(incidents, [&](const deletions::DeletionIncident& other) {
+        std::ranges::count_if(known, [&](const deletions::DeletionIncident& other) {
           return other.began < each.began && each.began - other.began < kUsualWithin &&
                  IsPrecedent(other, each);
         });
@@ -133,6 +174,24 @@ std::string DescribeForMetrics(const deletions::DeletionIncident& incident,
   if (others == 0 && largest.size() == 1) return total + " in " + largest.front().first;
   if (others > 0) parts.push_back(fmt::format("{} elsewhere", others));
   return total + " (" + Join(parts, ", ") + ")";
+}
+
+Status PinClosestBackup(const deletions::DeletionIncident& incident, Files& files,
+                        const Files::Path& backup_dir) {
+  WARDEN_ASSIGN_OR_RETURN(
+      const backup::SummaryPtr summary,
+      backup::SummaryCache::Of(files, backup_dir)->Read(backup::Freshness::kNames));
+  const auto closest = std::ranges::find_if(summary->backups, [&](const backup::Brief& each) {
+    return each.verified() && each.revision < incident.first_revision &&
+           each.started <= incident.began;
+  });
+  if (closest == summary->backups.end()) return {};
+  backup::Hold pin =
+      backup::Hold::Of(backup::PinKind::kNearDeletion, incident.began,
+                       incident.began + kAssembledHold, "the exact state could not be assembled");
+  pin.incident = incident.id;
+  if (std::ranges::count(closest->holds, pin.incident, &backup::Hold::incident) > 0) return {};
+  return backup::Pin(files, backup_dir, closest->id, pin).status();
 }
 
 Result<std::string> KeepStateBefore(const deletions::DeletionIncident& incident,
@@ -170,16 +229,20 @@ Result<std::string> KeepStateBefore(const deletions::DeletionIncident& incident,
                                    moment.revision, incident.id));
   pin.incident = incident.id;
   WARDEN_RETURN_IF_ERROR(backup::Pin(context.env.files, backup_dir, kept->id, pin).status());
+  if (!is_later)
+    WARDEN_RETURN_IF_ERROR(UnpinClosestBackup(incident.id, context.env.files, backup_dir));
   return kept->id;
 }
 
-Result<bool> PinBeforeDropInKeys(Files& files, const Files::Path& backup_dir,
-                                 const backup::Summary& summary, const backup::Brief& after,
-                                 const SeenChanges& seen, std::uint64_t keys_min) {
+Result<std::optional<bool>> PinBeforeDropInKeys(Files& files, const Files::Path& backup_dir,
+                                                const backup::Summary& summary,
+                                                const backup::Brief& after, const SeenChanges& seen,
+                                                std::uint64_t keys_min) {
+  constexpr std::optional<bool> kNotRead;
   const backup::Brief* before = FindSnapshotBefore(summary, after);
-  if (keys_min == 0 || before == nullptr) return false;
+  if (keys_min == 0 || before == nullptr) return kNotRead;
   const bool is_from_this_process = before->created >= seen.since && before->id < after.id;
-  if (is_from_this_process && before->revision >= seen.after_revision) return false;
+  if (is_from_this_process && before->revision >= seen.after_revision) return kNotRead;
   const bool is_known = std::ranges::any_of(summary.backups, [&](const backup::Brief& each) {
     return each.cluster_id == after.cluster_id && each.revision >= before->revision &&
            each.revision < after.revision &&
@@ -188,19 +251,26 @@ Result<bool> PinBeforeDropInKeys(Files& files, const Files::Path& backup_dir,
                     pin.kind == backup::PinKind::kNearDeletion;
            });
   });
-  if (is_known) return false;
+  if (is_known) return kNotRead;
   WARDEN_ASSIGN_OR_RETURN(const auto keys_before, CountKeys(files, backup_dir, before->id));
   WARDEN_ASSIGN_OR_RETURN(const auto keys_after, CountKeys(files, backup_dir, after.id));
+  if (!keys_before || !keys_after) return kNotRead;
   // Without the events, turnover cannot be told from an accident, hence the higher threshold.
-  if (!keys_before || !keys_after ||
-      *keys_after + std::max(keys_min, *keys_before / 10) > *keys_before)
-    return false;
+  const std::uint64_t threshold = std::max(keys_min, *keys_before / 10);
+  if (*keys_after + threshold > *keys_before) return kNotRead;
+  const auto expiring_before = CountExpiringKeys(files, backup_dir, before->id);
+  const auto expiring_after = CountExpiringKeys(files, backup_dir, after.id);
+  // If a snapshot is offloaded, the pin is the safe side.
+  if (expiring_before.ok() && expiring_after.ok() &&
+      *keys_after + threshold + *expiring_before > *keys_before + *expiring_after) {
+    return std::optional(false);
+  }
   const backup::Hold pin = backup::Hold::Of(
       backup::PinKind::kNearDeletion, after.started, after.started + kAssembledHold,
       fmt::format("the next backup has {} fewer keys, and the archive missed the changes",
                   *keys_before - *keys_after));
   WARDEN_RETURN_IF_ERROR(backup::Pin(files, backup_dir, before->id, pin).status());
-  return true;
+  return std::optional(true);
 }
 
 std::optional<MassDeletion> NewestMassDeletion(const std::vector<MassDeletion>& noticed,

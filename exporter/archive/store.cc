@@ -136,6 +136,12 @@ Status ArchiveStore::CheckSpace(disk::Purpose purpose, std::uint64_t bytes) cons
   return disk::CheckSpace(*files_, directory_, RequestSpace(purpose, bytes));
 }
 
+Status ArchiveStore::CheckSpaceToRecord(std::uint64_t bytes) const {
+  disk::Request request = RequestSpace(disk::Purpose::kOptional, bytes);
+  request.borrowed_bytes = *borrowed_bytes_;
+  return disk::CheckSpace(*files_, directory_, request);
+}
+
 Result<ArchiveListing> ArchiveStore::List() const {
   ArchiveListing listing;
   const auto entries = files_->List(directory_);

@@ -36,8 +36,8 @@ struct SegmentFile {
   std::int64_t last = 0;  // of an open segment: the highest number, since it grows
   std::uint64_t size_bytes = 0;
   bool is_open = false;
-  bool is_here = true;    // in the backup directory
-  bool is_there = false;  // at the destination that is being read
+  bool is_here = true;     // in the backup directory
+  bool is_there = false;   // at the destination that is being read
   bool is_folder = false;  // it stands for the segments in a folder that was not listed (folders.h)
 
   // Whether this is another, complete segment that has all revisions of `part`.
@@ -90,6 +90,10 @@ class ArchiveStore {
 
   // The floor depends on the size of the database. Thread-safe.
   void NoteDatabaseSize(std::uint64_t bytes) const { *database_bytes_ = bytes; }
+  // See backup::ArchiveWindow::BorrowRoom. Thread-safe.
+  void BorrowRoom(std::uint64_t bytes) const { *borrowed_bytes_ = bytes; }
+  // Whether the recording may write these bytes.
+  Status CheckSpaceToRecord(std::uint64_t bytes) const;
   disk::Request RequestSpace(disk::Purpose purpose, std::uint64_t bytes) const;
   Status CheckSpace(disk::Purpose purpose, std::uint64_t bytes) const;
 
@@ -119,6 +123,7 @@ class ArchiveStore {
   Files::Path directory_;
   std::optional<config::DiskConfig> disk_;
   std::shared_ptr<std::atomic_uint64_t> database_bytes_ = std::make_shared<std::atomic_uint64_t>();
+  std::shared_ptr<std::atomic_uint64_t> borrowed_bytes_ = std::make_shared<std::atomic_uint64_t>();
 };
 
 }  // namespace warden::archive

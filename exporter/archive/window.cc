@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <map>
 #include <set>
 
 #include "exporter/archive/bases.h"
@@ -14,26 +15,59 @@ constexpr std::int64_t kAnyRevision = std::numeric_limits<std::int64_t>::max();
 class CutPlanner {
  public:
   CutPlanner(const std::vector<backup::Brief>& backups, const ArchiveListing& archive,
-             const Eras& eras)
-      : backups_(backups), archive_(archive), eras_(eras) {}
+             const Eras& eras, const std::vector<backup::Brief>& keep_from)
+      : backups_(backups), archive_(archive), eras_(eras) {
+    for (const Chain& chain : archive_.chains) {
+      protected_bases_[chain.id] = FindProtectedBase(chain, keep_from);
+    }
+  }
 
   std::vector<WindowCut> Plan() && {
-    const Chain* last = nullptr;
     for (const Chain& chain : archive_.chains) {
       if (chain.is_fetched()) continue;
-      last = &chain;
       const auto bases = BasesOf(chain);
       for (const backup::Brief* base : bases) {
-        if (HasArchiveHold(*base) || base == bases.back()) AddCut(chain, base);
+        if (*base->revision > LimitOf(chain)) break;
+        if (HasArchiveHold(*base) || base == bases.back() ||
+            base == protected_bases_.at(chain.id)) {
+          AddCut(chain, *base);
+        }
       }
     }
-    if (last != nullptr) AddCut(*last, nullptr);
+    AddLastCut();
     return std::move(cuts_);
   }
 
  private:
   std::vector<const backup::Brief*> BasesOf(const Chain& chain) const {
     return BackupsOn(chain, archive_.NewestOf(chain), backups_, eras_);
+  }
+
+  // The base after which the chain must stay. It may be newer than an archive that has stopped.
+  // nullptr: the chain has none, so nothing can be restored from it.
+  const backup::Brief* FindProtectedBase(const Chain& chain,
+                                         const std::vector<backup::Brief>& keep_from) const {
+    // After a restart, a chain continues from the base of one before it.
+    std::vector<const backup::Brief*> bases = BackupsOn(chain, kAnyRevision, backups_, eras_);
+    for (const Chain* earlier : archive_.ListFollowed(chain)) {
+      const auto more = BackupsOn(*earlier, chain.lowest_base(), backups_, eras_);
+      bases.insert(bases.begin(), more.begin(), more.end());
+    }
+    if (bases.empty()) return nullptr;
+    std::int64_t limit = kAnyRevision;
+    for (const backup::Brief& each : keep_from) {
+      if (eras_.At(each.cluster_id, each.created) == eras_.Of(chain) &&
+          each.revision >= bases.front()->revision) {
+        limit = std::min(limit, each.revision.value_or(0));
+      }
+    }
+    std::erase_if(bases, [&](const backup::Brief* base) { return base->revision > limit; });
+    return bases.back();
+  }
+
+  std::int64_t LimitOf(const Chain& chain) const {
+    const backup::Brief* base = protected_bases_.at(chain.id);
+    return base == nullptr ? kAnyRevision : base->revision.value_or(0);
   }
 
   // Returns the newest revision of the chain that is gone after this cut.
@@ -52,58 +86,75 @@ class CutPlanner {
     return is_whole ? kAnyRevision : dropped;
   }
 
-  void AddCut(const Chain& at, const backup::Brief* base) {
-    WindowCut cut;
+  std::int64_t DropUnprotected(const Chain& chain, WindowCut& cut) {
+    const bool is_whole = !chain.is_open() && &chain != &archive_.chains.back() &&
+                          archive_.NewestOf(chain) <= LimitOf(chain);
+    return DropSegments(chain, LimitOf(chain), is_whole, cut);
+  }
+
+  void AddCut(const Chain& at, const backup::Brief& base) {
+    WindowCut cut{.summary = {.base = base.id}, .plan = {}};
+    cut.plan.hold = {base.id};
     std::set<std::string> unneeded;
-    std::set<std::string> needed;  // two chains can share a base
+    std::set<std::string> needed = {base.id};  // two chains can share a base
     for (const Chain& chain : archive_.chains) {
       std::int64_t dropped = 0;
       if (&chain == &at) {
-        dropped = DropSegments(chain, base != nullptr ? *base->revision : kAnyRevision, false, cut);
+        dropped = DropSegments(chain, base.revision.value_or(0), false, cut);
       } else if (&chain < &at && !chain.is_fetched() && !chain.is_open()) {
-        dropped = DropSegments(chain, kAnyRevision, true, cut);
+        dropped = DropUnprotected(chain, cut);
       }
       for (const backup::Brief* each : BasesOf(chain)) {
-        const bool is_given_up = base == nullptr && !chain.is_fetched();
-        (*each->revision < dropped || is_given_up ? unneeded : needed).insert(each->id);
+        (each->revision < dropped ? unneeded : needed).insert(each->id);
       }
     }
-    // The last cut releases every base. An archive that has stopped for lack of space has no more
-    // segments to drop, and its pins would block the next backup forever.
-    bool releases_pin = false;
-    for (const backup::Brief& each : backups_) {
-      if (base != nullptr || !HasArchiveHold(each) || needed.contains(each.id)) continue;
-      unneeded.insert(each.id);
-      releases_pin = true;
-    }
-    const bool is_needed = releases_pin || (base == nullptr && !cuts_.empty());
-    if (cut.plan.old_segments.empty() && cut.plan.old_chains.empty() && !is_needed) return;
+    if (cut.plan.old_segments.empty() && cut.plan.old_chains.empty()) return;
     std::ranges::set_difference(unneeded, needed, std::back_inserter(cut.plan.release));
     cut.summary.released = cut.plan.release;
-    if (base != nullptr) {
-      cut.summary.base = base->id;
-      cut.plan.hold = {base->id};
-    } else {
-      // An archive that has stopped can be older than the newest backup.
-      const auto later = BackupsOn(at, kAnyRevision, backups_, eras_);
-      cut.summary.drops_unsaved_changes =
-          later.empty() || *later.back()->revision < archive_.NewestOf(at);
-    }
     cuts_.push_back(std::move(cut));
+  }
+
+  // A quiet or stopped archive has no more segments to drop, and its pins would block backups.
+  void AddLastCut() {
+    WindowCut cut;
+    std::set<std::string> needed;
+    for (const Chain& chain : archive_.chains) {
+      if (chain.is_fetched()) {
+        for (const backup::Brief* each : BasesOf(chain)) needed.insert(each->id);
+        continue;
+      }
+      DropUnprotected(chain, cut);
+      const backup::Brief* base = protected_bases_.at(chain.id);
+      if (base == nullptr || base->revision > archive_.NewestOf(chain)) continue;
+      if (needed.insert(base->id).second) cut.plan.hold.push_back(base->id);
+    }
+    std::set<std::string> pinned;  // after the earlier cuts
+    for (const backup::Brief& each : backups_) {
+      if (HasArchiveHold(each)) pinned.insert(each.id);
+    }
+    for (const WindowCut& earlier : cuts_) {
+      pinned.insert(earlier.summary.base);
+      for (const std::string& id : earlier.plan.release) pinned.erase(id);
+    }
+    std::ranges::set_difference(pinned, needed, std::back_inserter(cut.plan.release));
+    cut.summary.released = cut.plan.release;
+    if (cut.summary.bytes > 0 || !cut.plan.release.empty()) cuts_.push_back(std::move(cut));
   }
 
   const std::vector<backup::Brief>& backups_;
   const ArchiveListing& archive_;
   const Eras& eras_;
-  std::set<std::string> dropped_;  // segments and chains
+  std::map<std::string, const backup::Brief*> protected_bases_;  // by chain
+  std::set<std::string> dropped_;                                // segments and chains
   std::vector<WindowCut> cuts_;
 };
 
 }  // namespace
 
 std::vector<WindowCut> PlanCuts(const std::vector<backup::Brief>& backups,
-                                const ArchiveListing& archive, const Eras& eras) {
-  return CutPlanner(backups, archive, eras).Plan();
+                                const ArchiveListing& archive, const Eras& eras,
+                                const std::vector<backup::Brief>& keep_from) {
+  return CutPlanner(backups, archive, eras, keep_from).Plan();
 }
 
 }  // namespace warden::archive

@@ -19,8 +19,12 @@ struct WindowCut {
 
 // Returns the cuts, oldest first. With pinned bases at revisions 100, 200 and 300, one cut drops
 // the segments up to 200 and unpins the first base, and the next does the same up to 300. A final
-// cut unpins all bases, and keeps only what the recorder needs to continue.
+// cut unpins every base that the rest does not need.
+//
+// No cut drops the changes after the last backup of a history, which exist nowhere else, or those
+// after one of the backups in `keep_from`.
 std::vector<WindowCut> PlanCuts(const std::vector<backup::Brief>& backups,
-                                const ArchiveListing& archive, const Eras& eras);
+                                const ArchiveListing& archive, const Eras& eras,
+                                const std::vector<backup::Brief>& keep_from = {});
 
 }  // namespace warden::archive

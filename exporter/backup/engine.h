@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 
@@ -110,7 +111,8 @@ class Engine {
                  const std::stop_token& stop);
   // Applies the disk budget to the snapshots of the attempt.
   void LimitSpace(Attempt& attempt) const;
-  Housekeeper MakeHousekeeper(const Settings& settings, const std::stop_token& stop) const;
+  Housekeeper MakeHousekeeper(const Settings& settings, const std::stop_token& stop,
+                              bool expects_quarantine = false) const;
   // How far the wall clock was set since the last backup.
   Nanoseconds ClockStep() const;
   bool ClockWasSet();
@@ -123,6 +125,7 @@ class Engine {
   Nanoseconds wall_over_steady_;             // to tell when the wall clock was set
   bool has_new_backup_ = false;              // and Maintain has not finished since
   bool needs_compression_ = false;           // also after a quarantined backup
+  std::set<std::string> tried_to_compress_;  // since the last backup
   std::string last_failure_;                 // of Maintain, so that it is logged once
   std::weak_ptr<etcd::Cluster> discovered_;  // the connection that DiscoverMembers has completed
 };

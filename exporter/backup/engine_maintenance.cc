@@ -1,22 +1,15 @@
 // The part of Engine that runs between jobs: compression, freeing space and releasing pins.
 #include "exporter/backup/engine.h"
 #include "exporter/backup/housekeeper.h"
-#include "exporter/backup/trouble.h"
 #include "exporter/base/background.h"
 
 namespace warden::backup {
 
-Housekeeper Engine::MakeHousekeeper(const Settings& settings, const std::stop_token& stop) const {
+Housekeeper Engine::MakeHousekeeper(const Settings& settings, const std::stop_token& stop,
+                                    bool expects_quarantine) const {
   // A clock that has just jumped ahead must not end pins early.
   const Nanoseconds step = ClockStep();
   const WallTime now = context_.env.clock.Now();
-  const auto find_live_trouble = [this, &settings, stop] {
-    constexpr Seconds kTimeout{5};
-    std::string mismatch = settings.distrust ? settings.distrust() : "";
-    if (!mismatch.empty()) return mismatch;
-    return FindTrouble(
-        settings.cluster->Observe(context_.env.WithStop(stop).After(kTimeout))->Wait());
-  };
   return Housekeeper({.env = context_.env.WithStop(stop),
                       .cluster = cluster_name_,
                       .directory = catalogue_.directory(),
@@ -24,7 +17,7 @@ Housekeeper Engine::MakeHousekeeper(const Settings& settings, const std::stop_to
                       .sources = settings.reclaim,
                       .now = step > kClockSkewMax ? now - step : now,
                       .is_awaited = is_awaited_,
-                      .find_live_trouble = find_live_trouble,
+                      .expects_quarantine = expects_quarantine,
                       .poll = context_.poll});
 }
 
@@ -34,18 +27,17 @@ Nanoseconds Engine::Maintain(const Settings& settings, const std::vector<Job>& h
   constexpr Seconds kInterval{60};
   Housekeeper housekeeper = MakeHousekeeper(settings, stop);
   const Status released = has_new_backup_ ? housekeeper.ReleaseAlertPins(history) : Status();
+  // A new snapshot may have taken the archive's room, and the work below can take minutes.
+  if (has_new_backup_) housekeeper.LendRoomToArchive();
 
-  // Compression comes first, because it frees space without giving anything up.
-  Status compressed = needs_compression_ ? housekeeper.CompressOlderBackups() : Status();
-  if (compressed.code() == Code::kAborted) return kResumeAfter;
-  // After a refusal, the database may have outgrown the newest backup, and room for one of that
-  // size would not help. The next job makes room for the real size.
-  const bool was_refused = !history.empty() && history.back().state == JobState::kFailed &&
-                           history.back().database_bytes.has_value();
-  const Status reclaimed = was_refused ? Status() : housekeeper.KeepHeadroom(has_new_backup_);
+  // The archive can add a backup too, when it keeps the state before a mass deletion.
+  const bool compresses = needs_compression_ || housekeeper.IsShortOfSpace();
+  const Status compressed =
+      compresses ? housekeeper.CompressOlderBackups(tried_to_compress_) : Status();
+  const Status reclaimed =
+      compressed.code() == Code::kAborted ? compressed : housekeeper.OffloadForHeadroom();
+  if (!is_awaited_()) housekeeper.LendRoomToArchive();
   if (reclaimed.code() == Code::kAborted) return kResumeAfter;
-  if (compressed.code() == Code::kResourceExhausted)
-    compressed = housekeeper.CompressOlderBackups();
   has_new_backup_ = false;
   needs_compression_ = false;
 

@@ -1,8 +1,10 @@
-// Keeps a backup directory within its disk budget: compresses older backups, and then makes room
-// with reclaimer.h. It removes no backup while data loss is on record or cannot be ruled out.
+// Keeps a backup directory within its disk budget: compresses backups, and then makes room with
+// reclaimer.h. Only MakeRoomForSnapshot gives up history.
 #pragma once
 
 #include <functional>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,40 +28,47 @@ class Housekeeper {
     const ReclaimSources& sources;
     WallTime now{};  // the time at which pins and retention are evaluated
     std::function<bool()> is_awaited = [] { return false; };  // whether an urgent job is waiting
-    // Queries the cluster, as in trouble.h. Called only when history is about to be given up.
-    std::function<std::string()> find_live_trouble = [] { return std::string(); };
+    bool expects_quarantine = false;                          // the cluster is known to be corrupt
     Milliseconds poll{1'000};
   };
   explicit Housekeeper(Context context) : context_(std::move(context)) {}
 
-  // Makes room if a snapshot of a member in this state does not fit. Success does not mean that it
-  // fits now; the snapshot's reservation decides that.
+  // Makes room for a snapshot of a member in this state, and for the archive until the next one.
+  // Success does not mean that the snapshot fits; its reservation decides that.
   Status MakeRoomForSnapshot(const etcd::MemberStatus& member);
 
   // Fails if the snapshot would be refused even after the planned steps. Changes nothing, so it
   // cannot count what compression or a shorter archive would save. kUnknown: those might suffice.
   Status PreviewSnapshot(const etcd::MemberStatus& member, const Order& order) const;
 
-  // Restores disk::Headroom, so that uploads and the archive continue. Only the pass after a backup
-  // may delete backups; otherwise a write storm would trade them all for archive segments.
+  // Whether there is less room than disk::Headroom.
+  bool IsShortOfSpace() const;
+  // Offloads backups in advance, so that the next one does not have to wait for that.
   // kAborted: a destination is busy, so try again later.
-  Status KeepHeadroom(bool is_after_backup);
+  Status OffloadForHeadroom();
+  // Lets the archive use as much of the next snapshot's room as that snapshot can win back.
+  void LendRoomToArchive();
 
-  // Compresses the backups other than the newest. Returns kAborted if it yielded to other jobs.
-  Status CompressOlderBackups();
+  // Compresses the backups other than the newest that are not in `tried`, and adds them to it.
+  // Returns kAborted if it yielded to other jobs.
+  Status CompressOlderBackups(std::set<std::string>& tried);
 
   // Removes the pins of the incidents before the newest `retention.keep_incidents`.
   Status ReleaseAlertPins(const std::vector<Job>& history);
 
  private:
   Result<SummaryPtr> ReadSummary() const;
+  disk::Budget BudgetOfNewestBackup() const;
+  bool HasRoomFor(const disk::Request& request) const;
+  bool CompressToFit(const Summary& summary, const disk::Request& request,
+                     std::set<std::string>& tried);
 
   const Context context_;
+  mutable std::optional<disk::Budget> budget_;  // of the newest backup
 };
 
-// Fails if data loss is on record, or if a cluster in this state has lost data.
-Status CheckNoLoss(const Housekeeper::Context& context, std::uint64_t cluster_id,
-                   std::int64_t revision);
+// The last good snapshot, or nullptr. After a clock step, that is not the one with the latest date.
+const Brief* FindCurrentBackup(const Summary& summary, WallTime now);
 
 // Appends to an out-of-space error the reason why no room was made, unless `refusal` is ok.
 Status ExplainLackOfSpace(const Status& failure, const Status& refusal);

@@ -21,6 +21,7 @@ enum class PinKind {
   kAssembled,     // it was built from the archive, usually for a restore
   kRestorePlan,   // a restore plan starts from it
   kOldHistory,    // the last backup of the history that `backup adopt` gave up
+  kCorruption,    // the last good backup before a CORRUPT alarm or a hash mismatch
 };
 
 // Every pin exempts its backup from retention, locally and at this host's destinations. Thinning
@@ -30,25 +31,25 @@ struct PinRules {
   std::string_view by;    // stored as `by`; empty if that names a user or an alert
   bool is_shared;         // the pin is uploaded, so it also binds other hosts and outlives this one
   bool keeps_file;        // the file is neither offloaded nor thinned, however full the disk is
-  bool keeps_plain;       // the file is about to be read, so it is not compressed for a day
-  bool pauses_thinning;   // for a day, no other good backup is thinned either
+  bool keeps_plain;       // the file is about to be read, so it stays plain for a day if it can
 };
 
 // clang-format off
-inline constexpr std::array<PinRules, 12> kPinRules = {{
-  // name            by                                 shared file   plain  pauses
-  {"operator",      "",                                 true,  true,  false, false},
-  {"alert",         "",                                 true,  false, false, false},
-  {"archive-base",  "archive",                          false, true,  false, false},
-  {"offsite-base",  "off-site archive",                 false, false, false, false},
-  {"mass-deletion", "mass deletion",                    true,  true,  false, true},
-  {"near-deletion", "archive, before a mass deletion",  true,  true,  false, true},
-  {"fetched",       "fetch",                            false, true,  true,  false},
-  {"downloaded",    "download",                         false, true,  true,  false},
-  {"repaired",      "repair",                           false, true,  false, false},
-  {"assembled",     "assemble",                         true,  true,  true,  true},
-  {"restore-plan",  "restore plan",                     true,  true,  true,  true},
-  {"old-history",   "backup adopt",                     true,  true,  false, true},
+inline constexpr std::array<PinRules, 13> kPinRules = {{
+  // name            by                                 shared file   plain
+  {"operator",      "",                                 true,  true,  false},
+  {"alert",         "",                                 true,  false, false},
+  {"archive-base",  "archive",                          false, true,  false},
+  {"offsite-base",  "off-site archive",                 false, false, false},
+  {"mass-deletion", "mass deletion",                    true,  true,  false},
+  {"near-deletion", "archive, before a mass deletion",  true,  true,  false},
+  {"fetched",       "fetch",                            false, true,  true},
+  {"downloaded",    "download",                         false, true,  true},
+  {"repaired",      "repair",                           false, true,  false},
+  {"assembled",     "assemble",                         true,  true,  true},
+  {"restore-plan",  "restore plan",                     true,  true,  true},
+  {"old-history",   "backup adopt",                     true,  true,  false},
+  {"corruption",    "corruption",                       true,  true,  false},
 }};
 // clang-format on
 

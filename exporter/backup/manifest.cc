@@ -168,7 +168,7 @@ void Hold::ListFields(RecordFields& fields) {
     if (is_legacy) TranslateLegacyPin(*this);
   }
   if (is_legacy) return;
-  fields("kind", Named{kind, NameOfPinKind, PinKind::kOldHistory}, Presence::kAdded);
+  fields("kind", Named{kind, NameOfPinKind, PinKind::kCorruption}, Presence::kAdded);
   fields("incident", incident, Presence::kOptional);
 }
 

@@ -1,7 +1,11 @@
 #include "exporter/backup/quarantine.h"
 
+#include <algorithm>
+
 #include "exporter/backup/changes.h"
+#include "exporter/backup/housekeeper.h"
 #include "exporter/backup/local_forms.h"
+#include "exporter/backup/summary_cache.h"
 #include "exporter/base/text.h"
 #include "exporter/snapshot/stored_file.h"
 #include "exporter/snapshot/verify.h"
@@ -32,6 +36,30 @@ Status CheckReleasable(Files& files, const Files::Path& directory, const Manifes
 }
 
 }  // namespace
+
+std::string DescribeCorruptAlarm(const etcd::MemberStatus& member) {
+  const auto alarm =
+      std::ranges::find(member.alarms, etcd::AlarmType::kCorrupt, &etcd::Alarm::type);
+  if (alarm == member.alarms.end()) return "";
+  return "the CORRUPT alarm is active for member " + FormatId(alarm->member_id);
+}
+
+Status PinBeforeCorruption(Files& files, const Files::Path& directory, WallTime now) {
+  WARDEN_ASSIGN_OR_RETURN(const SummaryPtr summary,
+                          SummaryCache::Of(files, directory)->Read(Freshness::kFiles));
+  const auto is_recent = [&](const Hold& pin) {
+    return pin.kind == PinKind::kCorruption &&
+           std::chrono::abs(now - pin.since) < std::chrono::days(1);
+  };
+  for (const Brief& backup : summary->backups) {
+    if (std::ranges::any_of(backup.holds, is_recent)) return {};
+  }
+  const Brief* last_good = FindCurrentBackup(*summary, now);
+  if (last_good == nullptr) return {};
+  const Hold pin = Hold::Of(PinKind::kCorruption, now, now + std::chrono::weeks(1),
+                            "the last good backup before the cluster was found corrupt");
+  return Pin(files, directory, last_good->id, pin).status();
+}
 
 std::string FindDamage(Files& files, const Files::Path& directory, const Manifest& backup) {
   // The same bytes have passed levels 1 and 2, which are slow to repeat in a compressed file.

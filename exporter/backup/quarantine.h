@@ -1,4 +1,4 @@
-// Checks the file of a backup, and releases a good backup from quarantine.
+// What leads to a quarantine, what it protects, and how a good backup is released from it.
 #pragma once
 
 #include <string>
@@ -7,8 +7,16 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/base/result.h"
+#include "exporter/etcd/view.h"
 
 namespace warden::backup {
+
+// Returns "" unless the member reports a CORRUPT alarm.
+std::string DescribeCorruptAlarm(const etcd::MemberStatus& member);
+
+// Pins the last good backup for a week, because the cluster is corrupt. To bound the pins of a
+// flapping alarm, it does so at most once a day.
+Status PinBeforeCorruption(Files& files, const Files::Path& directory, WallTime now);
 
 // Reads the whole backup, and describes any damage. Returns an empty string if it is intact.
 std::string FindDamage(Files& files, const Files::Path& directory, const Manifest& backup);

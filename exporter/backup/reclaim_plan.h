@@ -1,18 +1,17 @@
 // Decides what to give up when the backup disk is short of space. Pure.
 //
 // The policy, which docs/backup/disk-space.md repeats:
-// 1. Value decides, not age. Quarantined snapshots go before good ones, apart from the newest,
-//    which is evidence. So do near-duplicates. (PlanReclaim)
-// 2. A minimum spread stays restorable: the newest backups, one that is at least a day old, and one
-//    that is at least a week old. Only a verified copy can replace their files. (spread.h)
-// 3. During cluster trouble, no good backup is deleted and the archive is not shortened.
-// (trouble.h)
-// 4. A safe step that is refused never falls through to a destructive one. (reclaimer.h)
-// 5. Giving up history notifies someone, and stops if it frees nothing. (reclaimer.h, thinning.h)
-//
-// Pins apply too: kinds.h says which of them keep their file.
+// 1. A protected set is never given up: pinned backups (kinds.h), the minimum spread (spread.h),
+//    and the archive from the newest backup onward (archive/window.h). Trouble pins particular
+//    backups, and pauses nothing.
+// 2. History is given up only when a backup is due, and there is no room for it and for the archive
+//    until the next one. (housekeeper.h)
+// 3. The least that makes it fit is given up, in the order of ListSteps, and someone is notified.
+// 4. Our own temporary files never cause a deletion. (reclaimer.h)
+// 5. If the protected set leaves no room, the backup fails and says how much space is needed.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -23,31 +22,38 @@
 namespace warden::backup {
 
 struct ReclaimOptions {
-  std::set<std::string> expired = {};  // no retention rule keeps them
-  OffloadCandidates offload = {};      // empty if offloading is not allowed
-  std::vector<ArchiveCut> cuts = {};   // empty if cutting is not allowed
-  bool may_delete_quarantined = false;
-  bool may_delete = false;  // good backups that retention would keep
+  // No retention rule keeps them, at the latest once the archive has unpinned them.
+  std::set<std::string> expired = {};
+  OffloadCandidates offload = {};
+  std::vector<ArchiveCut> cuts = {};
+  std::optional<WallTime> loss_after = {};  // when the data that is now lost was last seen
   int keep_verified_min = 1;
   WallTime now{};
-  std::set<std::string> kept_only_as_bases = {};  // they expire once the archive unpins them
 };
 
 struct ReclaimStep {
-  enum class Kind { kExpire, kOffload, kDeleteQuarantined, kCutArchive, kDelete };
+  // In the order of increasing harm.
+  enum class Kind { kExpire, kOffload, kDeleteQuarantined, kCutArchive, kDelete, kDeletePending };
   Kind kind = Kind::kExpire;
   std::string id;  // of the backup, or ArchiveCut::base
   std::uint64_t bytes = 0;
+  std::vector<std::string> released = {};  // as in ArchiveCut
 
-  // Whether a good state can no longer be restored from this host afterwards.
-  bool gives_up_history() const { return kind == Kind::kCutArchive || kind == Kind::kDelete; }
+  bool is_lossless() const { return kind <= Kind::kOffload; }
 };
+using ReclaimSteps = std::vector<ReclaimStep>;
 
-// The first steps that together free `bytes`. Returns none if all possible steps free less: when
-// another process has filled the disk, old backups are worth more than a futile attempt. `backups`
-// has the newest first.
-std::vector<ReclaimStep> PlanReclaim(const std::vector<Brief>& backups,
-                                     const ReclaimOptions& options, std::uint64_t bytes);
+// Every step outside the protected set that does no more harm than `limit`, the least valuable
+// first. `backups` has the newest first.
+ReclaimSteps ListSteps(const std::vector<Brief>& backups, const ReclaimOptions& options,
+                       ReclaimStep::Kind limit);
+
+// The first steps that free `wanted` bytes, or as much of that as possible. Returns none if they
+// cannot free the `needed` bytes: when another process has filled the disk, old backups are worth
+// more than a futile attempt. Backups that await their upload go only for the `needed` bytes.
+ReclaimSteps ChooseSteps(const ReclaimSteps& steps, std::uint64_t needed, std::uint64_t wanted);
+
+std::uint64_t SumBytes(const ReclaimSteps& steps);
 
 // Whether a pin forbids offloading the backup, or deleting it to free space.
 bool HasBindingPin(const std::vector<Hold>& pins, WallTime now);

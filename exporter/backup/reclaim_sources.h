@@ -15,11 +15,10 @@
 namespace warden::backup {
 
 struct OffloadCandidates {
-  // The backups that a destination holds, or is due to get. They are never deleted to free space,
-  // even while they cannot be offloaded yet.
-  std::set<std::string> ids = {};
-  // The backups that await their upload to any destination, also to one that takes no offloads.
-  std::set<std::string> pending = {};
+  std::set<std::string> ids = {};  // a destination that takes offloads has their copies
+  // These two cover every destination, also those that take no offloads.
+  std::set<std::string> copied = {};
+  std::set<std::string> pending = {};  // they await their upload
   // Copies have vanished or were damaged, for example by a lifecycle rule.
   bool has_lost_copies = false;
 };
@@ -38,10 +37,10 @@ class Offloader {
 
 // One way to shorten the archive window: drop everything before a base backup.
 struct ArchiveCut {
-  std::string base;                        // empty: drop the changes after the newest base too
-  std::uint64_t bytes = 0;                 // of segments, in addition to the earlier cuts
+  std::string base;         // empty for the last cut, which unpins every base that it may
+  std::uint64_t bytes = 0;  // of segments, in addition to the earlier cuts
   std::vector<std::string> released = {};  // backups that the archive then no longer pins
-  bool drops_unsaved_changes = false;      // no backup has them yet
+  bool pins_offsite_bases = false;         // those get a pin for the destination's window instead
 };
 
 class ArchiveWindow {
@@ -52,10 +51,12 @@ class ArchiveWindow {
   // Call it before retention sees a new backup. If that backup shows a mass deletion that the
   // archive has missed, it pins the one before. It does not wait for the archive's other work.
   virtual Status NoticeUnseenDeletion() { return {}; }
-  // Oldest base first. Fails while the state before a mass deletion is not pinned yet.
+  // Oldest base first. None touches the protected part of the archive.
   virtual Result<std::vector<ArchiveCut>> ListCuts() = 0;
   // Shortens only the local window. The destinations keep theirs.
   virtual Status CutBefore(const std::string& base) = 0;
+  // The archive leaves room for the next snapshot, less these bytes.
+  virtual void BorrowRoom(std::uint64_t /*bytes*/) {}
 };
 
 // Each may be empty.

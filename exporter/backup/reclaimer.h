@@ -1,54 +1,68 @@
-// Carries out reclaim_plan.h, and enforces the rules of its policy that depend on the current
-// state: no history is given up during trouble, after a refused offload, or once deleting has freed
-// nothing.
+// Carries out the steps of reclaim_plan.h, as far as `when_full` allows.
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "exporter/backup/housekeeper.h"
 #include "exporter/backup/reclaim_plan.h"
 #include "exporter/backup/thinning.h"
+#include "exporter/diagnosis/data_loss.h"
 
 namespace warden::backup {
 
 // Create one for each attempt to free space. `context` must outlive it.
 class Reclaimer {
  public:
-  enum class Occasion { kPeriodic, kAfterBackup, kBeforeSnapshot };
+  // `cluster` is the state that the snapshot will have. Between backups there is none.
+  Reclaimer(const Housekeeper::Context& context, const disk::Budget& budget,
+            const std::optional<diagnosis::DataMark>& cluster = {})
+      : context_(context), budget_(budget), cluster_(cluster) {}
 
-  Reclaimer(const Housekeeper::Context& context, const disk::Budget& budget, Occasion occasion)
-      : context_(context), budget_(budget), occasion_(occasion) {}
+  // Compresses some of these backups to make the request fit. Returns whether it did.
+  using Compress = std::function<bool(const Summary&, const disk::Request&)>;
 
-  // Success does not mean that there is enough space now. kFailedPrecondition: a rule has forbidden
-  // a step. kAborted: a destination is busy.
-  Status Run();
-  // Whether the planned steps are allowed and sufficient. Changes nothing.
+  // Makes room for a snapshot and for the archive until the next one; between backups, it only
+  // offloads. Calls `compress`, if set, before each step. An error says why the snapshot may not
+  // fit. kAborted: a destination is busy.
+  Status Run(const Compress& compress = {});
+  // Whether Run would make the snapshot fit. Changes nothing.
   Result<bool> Preview();
+  // How much room the next backup could make.
+  Result<std::uint64_t> CountReclaimableBytes();
 
  private:
-  Result<disk::Space> Measure() const;
-  Result<ReclaimOptions> ListOptions(const Summary& summary);
-  Result<std::vector<ReclaimStep>> Plan(const disk::Space& space);
-  Status CheckLossBeforeFirstStep() const;
-  Status CheckMayTake(const ReclaimStep& step) const;
+  using Kind = ReclaimStep::Kind;
+
+  Result<disk::Space> Measure();
+  Result<ReclaimOptions> ListOptions(bool with_cuts);
+  Kind FindLimit() const;
+  disk::Request Goal(const ReclaimOptions& options) const;
+  Result<ReclaimSteps> Plan(const ReclaimOptions& options);
   Status Execute(const ReclaimStep& step) const;
-  Status Offload(const std::string& id) const;
-  Status ExecuteAndRecord(const ReclaimStep& step);
-  bool AwaitFreeBytes(std::uint64_t bytes) const;
+  Status ExecuteAndRecord(const ReclaimStep& step, bool is_last);
+  Status AwaitFreeBytes(std::uint64_t bytes) const;
+  bool Fits() const;
   Thinning LoadThinning() const;
   Status SaveThinning(const Thinning& record) const;
 
   const Housekeeper::Context& context_;
   const disk::Budget budget_;
-  const Occasion occasion_;
-  std::set<std::string> not_offloadable_;
+  const std::optional<diagnosis::DataMark> cluster_;
+  SummaryPtr summary_;                      // set by ListOptions
+  std::optional<std::uint64_t> our_share_;  // the free space plus the directory's size, at first
+  std::set<std::string> tried_offloads_;
+  std::set<std::string> tried_cuts_;
+  bool follows_bad_snapshot_ = false;  // also once that snapshot is deleted
   bool is_destination_down_ = false;
-  bool has_unmeasured_cut_ = false;
-  // The first error from an offload, or from listing the ways to shorten the archive.
-  Status refusal_;
+  Status offload_failure_;
+  Status refusal_;  // why the last plan does not make the snapshot fit
+  // What was removed without a visible effect so far, and the free space before that.
+  std::uint64_t unconfirmed_bytes_ = 0;
+  std::optional<std::uint64_t> free_before_;
 };
 
 }  // namespace warden::backup

@@ -73,19 +73,16 @@ std::set<std::string> FindNearDuplicates(const History& history) {
 Spread FindSpread(const std::vector<Brief>& backups, const std::set<std::string>& expired,
                   int keep_verified_min, WallTime now) {
   History history;
-  const Brief* evidence = nullptr;
   for (const Brief& backup : backups) {
     if (backup.local.form == LocalForm::kOffloaded || expired.contains(backup.id)) continue;
     if (backup.verified() && !backup.is_assembled && !backup.IsFromFuture(now)) {
       history.push_back(&backup);
     }
-    if (evidence == nullptr && !backup.quarantined.empty()) evidence = &backup;
   }
   Spread spread{.indispensable = FindIndispensable(backups, keep_verified_min, now),
                 .anchors = {},
                 .successors = {},
                 .near_duplicates = FindNearDuplicates(history)};
-  if (evidence != nullptr) spread.indispensable.insert(evidence->id);
   AddAnchor(history, std::chrono::days(1), now, spread);
   AddAnchor(history, std::chrono::weeks(1), now, spread);
   return spread;

@@ -14,7 +14,7 @@ namespace warden::backup {
 
 struct Spread {
   // Their files stay: the newest verified backups, the last one before each restore or rollback,
-  // the newest quarantined one, and unverified ones, which an operator has put there.
+  // and unverified ones, which an operator has put there.
   std::set<std::string> indispensable;
   // The newest backup that is at least a day old, and the newest that is at least a week old.
   std::set<std::string> anchors;

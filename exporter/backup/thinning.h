@@ -15,7 +15,7 @@ struct Thinning {
   std::optional<WallTime> backup_deleted = {};
   std::optional<WallTime> archive_shortened = {};
   // A deletion should have raised the free space to this many bytes, and did not, as happens on a
-  // file system with snapshots. Nothing more is given up until that much has been free.
+  // file system with snapshots. Nothing more is given up until that much is free, or for a day.
   std::optional<std::uint64_t> awaited_free_bytes = {};
 
   // Without a file, a lack of space never made etcd-warden keep less.

@@ -37,9 +37,10 @@ std::uint64_t RequiredBytes(const Request& request, const Space& space) {
   const bool keeps_floor = request.purpose != Purpose::kOperator;
   // A running snapshot is the next one, and its room is already in `reserved_bytes`.
   const bool keeps_snapshot = request.purpose == Purpose::kOptional && !space.is_snapshot_running;
+  const std::uint64_t snapshot = keeps_snapshot ? request.budget.database_bytes : 0;
   return SaturatingSum({request.bytes, space.reserved_bytes, kMarginBytes,
                         keeps_floor ? Floor(request.budget, space) : 0,
-                        keeps_snapshot ? request.budget.database_bytes : 0});
+                        snapshot - std::min(snapshot, request.borrowed_bytes)});
 }
 
 std::uint64_t Shortfall(const Request& request, const Space& space) {

@@ -2,7 +2,7 @@
 // all use it, so they cannot disagree. Pure; reservation.h applies it to a file system.
 //
 // With a 1 GB database and `min_free: etcd`, the floor is 1.32 GB. A snapshot then needs about
-// 2.34 GB of free space. The archive stops at the same mark, so it never takes the snapshot's room.
+// 2.34 GB of free space. The archive stops at the same mark, unless that snapshot can make room.
 #pragma once
 
 #include <cstdint>
@@ -40,6 +40,7 @@ struct Request {
   Purpose purpose = Purpose::kOperator;
   std::uint64_t bytes = 0;
   Budget budget = {};
+  std::uint64_t borrowed_bytes = 0;  // of the next snapshot's room, which kOptional work may use
 };
 
 // Sizes also come from manifests at a destination, and an absurd one must not wrap around.

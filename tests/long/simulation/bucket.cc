@@ -36,6 +36,10 @@ Status Bucket::Run(Files& local, const std::vector<std::string>& arguments,
   const auto print = [&](std::string_view text) { return output(std::as_bytes(std::span(text))); };
 
   if (command == "copyto") return Put(local, path, ObjectName(words.at(2)));
+  if (command == "rcat") {
+    Store(ObjectName(path), std::string(input));
+    return {};
+  }
   if (command == "lsjson" && path.ends_with('/')) return print(List(ObjectName(path)));
   if (command == "copy" || command == "delete") {
     for (const std::string_view name : Split(Trim(input), '\n')) {
@@ -103,11 +107,15 @@ void Bucket::FlipByte(const std::string& name) {
 
 Status Bucket::Put(Files& local, const Files::Path& from, const std::string& name) {
   WARDEN_ASSIGN_OR_RETURN(std::string content, local.ReadAll(from, std::string::npos));
+  Store(name, std::move(content));
+  return {};
+}
+
+void Bucket::Store(const std::string& name, std::string content) {
   const std::string id = name.substr(0, name.find('.'));
   if (HasIntactCopy(id) && !HasReadableCopy(id)) renewed_.insert(id);
   objects_[name] = {.content = std::move(content), .version = ++last_version_};
   if (!name.ends_with(".json") && std::exchange(truncates_next_snapshot, false)) Truncate(name);
-  return {};
 }
 
 Status Bucket::Get(Files& local, const std::string& name, const Files::Path& to) const {

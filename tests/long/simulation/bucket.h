@@ -54,6 +54,7 @@ class Bucket {
 
  private:
   Status Put(Files& local, const Files::Path& from, const std::string& name);
+  void Store(const std::string& name, std::string content);
   Status Get(Files& local, const std::string& name, const Files::Path& to) const;
   void Delete(const std::string& name);
   std::string List(const std::string& prefix) const;

@@ -80,7 +80,7 @@ Cluster::Cluster(const Clock& clock) : clock_(clock) {
   Wipe();
 }
 
-void Cluster::Put(const std::string& key, const std::string& value) {
+void Cluster::Put(const std::string& key, const std::string& value, std::int64_t lease) {
   testing::KeyValueFields& fields = live_[key];
   ++revision_;
   if (fields.version > 0) digest_ -= DigestOf(key, fields.value);
@@ -89,10 +89,12 @@ void Cluster::Put(const std::string& key, const std::string& value) {
             .create_revision = fields.version > 0 ? fields.create_revision : revision_,
             .mod_revision = revision_,
             .version = fields.version + 1,
-            .value = value};
-  records_.push_back({key,
-                      testing::RevisionKey(revision_),
-                      {.revision = revision_, .record = testing::KeyValue(fields)}});
+            .value = value,
+            .lease = lease};
+  records_.push_back(
+      {key,
+       testing::RevisionKey(revision_),
+       {.revision = revision_, .record = testing::KeyValue(fields), .lease = lease}});
   RecordState();
 }
 

@@ -33,7 +33,7 @@ class Cluster final : public etcd::Watcher {
  public:
   explicit Cluster(const Clock& clock);
 
-  void Put(const std::string& key, const std::string& value);
+  void Put(const std::string& key, const std::string& value, std::int64_t lease = 0);
   void Delete(const std::vector<std::string>& keys);  // in one revision
   // Drops all but the last few revisions, and defragments.
   void Compact();

@@ -35,7 +35,6 @@ void DataCheck::NoteRestore() {
 }
 
 void DataCheck::NoteMassDeletion() {
-  troubles_.NoteMassDeletion();
   if (!context_.host.config().archive) return;  // its `mass_deletion` setting defines one
   unnoticed_ = {.before = {newest_state_, context_.cluster.state()},
                 .keys_backed_up = newest_keys_,
@@ -46,7 +45,6 @@ void DataCheck::NoteMassDeletion() {
 
 void DataCheck::NoticeDeletion(std::string_view how) {
   context_.report.Count(fmt::format("event: mass deletion that {}", how));
-  troubles_.Begin("a mass deletion", unnoticed_->at);
   StateRange range = unnoticed_->before;
   range.until = context_.clock.Now() - (context_.clock.Steady() - unnoticed_->at) +
                 std::chrono::days(7) - std::chrono::minutes(10);
@@ -55,7 +53,6 @@ void DataCheck::NoticeDeletion(std::string_view how) {
 }
 
 void DataCheck::NoteNewBackup(const StoredBackup& stored) {
-  troubles_.NoteBackup(stored);
   if (stored.manifest.is_assembled() || !stored.is_good()) return;
   seen_.insert(stored.manifest.id);
   if (stored.state < newest_state_) return;
@@ -79,6 +76,35 @@ void DataCheck::ForgetArchivedRevisions() {
   base_revision_ = 0;
 }
 
+void DataCheck::NoteCut() {
+  std::set<std::int64_t> saved = {0};
+  for (const auto& [id, stored] : context_.inventory.Scan()) {
+    if (!stored.is_good() || stored.manifest.cluster_id != context_.cluster.id()) continue;
+    saved.insert(stored.manifest.revision.value_or(0));
+  }
+  std::erase_if(archived_, [&](const ArchivedRevision& each) {
+    return each.revision <= *saved.rbegin() &&
+           (!each.precedes_deletion || saved.contains(each.revision));
+  });
+  was_cut_ = true;
+}
+
+// A flapping alarm pins at most one backup a day.
+void DataCheck::NoteCorruption() {
+  const WallTime now = context_.clock.Now();
+  const StoredBackups& backups = context_.inventory.Scan();
+  const std::optional<WallTime> before = std::exchange(corruption_found_, now);
+  if (before && std::chrono::abs(now - *before) < std::chrono::hours(25)) return;
+  const auto last_good = std::find_if(backups.rbegin(), backups.rend(), [&](const auto& each) {
+    const backup::Manifest& manifest = each.second.manifest;
+    return each.second.is_good() && !manifest.is_assembled() && manifest.created <= now;
+  });
+  if (last_good == backups.rend()) return;
+  context_.report.Count("check: the last good backup before a corruption");
+  const WallTime until = now + std::chrono::days(7) - std::chrono::minutes(10);
+  pins_[last_good->first] = std::max(pins_[last_good->first], until);
+}
+
 void DataCheck::RequireState(const StoredBackups& backups, const StateRange& range,
                              std::string_view rule) const {
   const bool is_kept = std::ranges::any_of(backups, [&](const auto& each) {
@@ -99,6 +125,9 @@ void DataCheck::CheckBackups(Task task) {
       unnoticed_ && task == Task::kKeepArchive &&
       unnoticed_->daemon_starts == context_.host.starts() &&
       archived.after + 1 < unnoticed_->revision && unnoticed_->revision <= archived.received) {
+    for (ArchivedRevision& each : archived_) {
+      if (each.revision == unnoticed_->revision - 1) each.precedes_deletion = true;
+    }
     NoticeDeletion("the archive sees");
   }
   for (const auto& [id, stored] : backups) {
@@ -142,20 +171,27 @@ void DataCheck::CheckBackups(Task task) {
 
 void DataCheck::CheckNewBackup() {
   const std::vector<std::string>& ids = context_.host.last_job().backup_ids;
+  const Corruption corruption = context_.cluster.corruption();
+  const bool is_trusted =
+      corruption == Corruption::kNone || corruption == Corruption::kOneMemberDiffers;
+  if (!is_trusted && (!ids.empty() || corruption != Corruption::kAllMembersDiffer))
+    NoteCorruption();
   if (ids.empty()) return;
   if (context_.host.has_last_job_succeeded()) base_revision_ = context_.cluster.revision();
   const StoredBackups& backups = context_.inventory.Scan();
   const bool is_ready = std::ranges::any_of(ids, [&](const std::string& id) {
     const auto found = backups.find(id);
-    // A quarantined snapshot is compressed right away.
-    return found != backups.end() && (found->second.is_plain || !found->second.is_good()) &&
+    if (found == backups.end()) return false;
+    // A quarantined snapshot is compressed right away. One member's snapshot can be too, to make
+    // room for the next, and so can one that a clock step has made look older than another.
+    const bool may_be_compressed =
+        !found->second.is_good() || std::next(found) != backups.end() ||
+        context_.host.last_job().order.action == config::RuleAction::kSnapshotAllMembers;
+    return (found->second.is_plain || may_be_compressed) &&
            found->second.state == context_.cluster.state();
   });
   context_.report.Require(is_ready, "a new backup is a plain file with the current keys",
                           ids.back());
-  const Corruption corruption = context_.cluster.corruption();
-  const bool is_trusted =
-      corruption == Corruption::kNone || corruption == Corruption::kOneMemberDiffers;
   context_.report.Require(context_.host.has_last_job_succeeded() == is_trusted,
                           "only the snapshots of a corrupt cluster are quarantined", ids.back());
 }
@@ -190,7 +226,9 @@ void DataCheck::CheckArchive(bool restores) {
   if (follows_a_backup && recorded.revision == context_.cluster.revision()) {
     archived_.push_back({recorded.revision, now});
   }
-  if (!restores || archived_.empty()) return;
+  const bool was_cut = std::exchange(was_cut_, false);
+  if ((!restores && !was_cut) || archived_.empty()) return;
+  if (was_cut) context_.report.Count("check: the protected archive survives a cut");
 
   // The oldest one is the first to be lost.
   const std::int64_t revision = archived_.front().revision;

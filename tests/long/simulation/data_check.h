@@ -8,14 +8,13 @@
 #include <string>
 #include <vector>
 
-#include "tests/long/simulation/troubles.h"
+#include "tests/long/simulation/host_context.h"
 
 namespace warden::simulation {
 
 class DataCheck {
  public:
-  DataCheck(const HostContext& context, Troubles& troubles)
-      : context_(context), troubles_(troubles) {}
+  explicit DataCheck(const HostContext& context) : context_(context) {}
 
   void NotePin(const std::string& id, WallTime until) { pins_[id] = until; }
   void NoteUnpin(const std::string& id) { pins_.erase(id); }
@@ -28,8 +27,11 @@ class DataCheck {
   void NoteMassDeletion();
   // The simulation has destroyed the only copy of an offloaded backup.
   void NoteDestroyed(const std::string& id) { destroyed_.insert(id); }
-  // After a wipe, a restore, a clock step or a cut, the recovery window starts again.
+  // After a wipe, a restore or a clock step, the recovery window starts again.
   void ForgetArchivedRevisions();
+  // Call it before a cut. The revisions after the newest backup must survive it, and so must the
+  // one before a mass deletion.
+  void NoteCut();
   bool IsArchived(std::int64_t revision) const;
 
   void CheckBackups(Task task);  // after each task, even one that crashed
@@ -48,6 +50,7 @@ class DataCheck {
   struct ArchivedRevision {
     std::int64_t revision = 0;
     SteadyTime at;
+    bool precedes_deletion = false;
   };
   // A mass deletion that the host has had no chance to notice yet.
   struct UnnoticedDeletion {
@@ -58,12 +61,12 @@ class DataCheck {
     int daemon_starts = 0;
   };
   void NoteNewBackup(const StoredBackup& stored);
+  void NoteCorruption();
   void NoticeDeletion(std::string_view how);
   void RequireState(const StoredBackups& backups, const StateRange& range,
                     std::string_view rule) const;
 
   const HostContext context_;
-  Troubles& troubles_;
   Ids listed_;  // every backup that was ever listed
   Ids seen_;    // the good snapshots among them
   Ids destroyed_;
@@ -75,6 +78,8 @@ class DataCheck {
   StateRange before_wipe_;
   std::deque<StateRange> before_restores_;
   std::vector<StateRange> before_deletions_;
+  std::optional<WallTime> corruption_found_;
+  bool was_cut_ = false;            // since the last check of the archive
   std::int64_t base_revision_ = 0;  // of the newest backup; 0: none since the window started
   std::deque<ArchivedRevision> archived_;
 };

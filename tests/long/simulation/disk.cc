@@ -75,7 +75,7 @@ Bytes Disk::used() const {
 }
 
 Bytes Disk::available() const {
-  return std::max<Bytes>(0, capacity_ - foreign_ - in_snapshots_only_ - used());
+  return std::max<Bytes>(0, capacity_ - foreign_ - reader_bytes_ - in_snapshots_only_ - used());
 }
 
 void Disk::KeepSnapshots(bool keeps) {

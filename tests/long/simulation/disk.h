@@ -34,6 +34,9 @@ class Disk final : public testing::FakeFiles {
   Bytes used() const;  // without the other program's share
   Bytes available() const;
   void SetForeignBytes(Bytes bytes) { foreign_ = bytes; }
+  // The nameless scratch file of a command.
+  void SetReaderBytes(Bytes bytes) { reader_bytes_ = bytes; }
+  Bytes reader_bytes() const { return reader_bytes_; }
   // As on ZFS or btrfs: from now on, WriteBack also takes a snapshot of the file system, and a
   // removed file that is in one keeps its space. Switching it off deletes the snapshots.
   void KeepSnapshots(bool keeps);
@@ -82,6 +85,7 @@ class Disk final : public testing::FakeFiles {
 
   const Bytes capacity_;
   Bytes foreign_ = 0;
+  Bytes reader_bytes_ = 0;
   std::uint64_t snapshot_version_ = 0;  // the files up to this number are in a snapshot
   Bytes in_snapshots_only_ = 0;
   testing::MemoryDisk tree_;

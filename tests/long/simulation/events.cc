@@ -43,7 +43,11 @@ void Year::PlayEvent() {
                                                        &Year::GrowOtherProgram,
                                                        &Year::PlanRestore,
                                                        &Year::RecoverRevision,
-                                                       &Year::SnapshotFileSystem};
+                                                       &Year::SnapshotFileSystem,
+                                                       &Year::ReadOldState,
+                                                       &Year::CleanUpDaily,
+                                                       &Year::ExpireLeases,
+                                                       &Year::ReturnAfterOutage};
   // Events are dealt from a shuffled deck, so that even a few years include every kind.
   if (deck_.empty()) dice_.Shuffle(deck_ = events);
   const auto event = deck_.back();
@@ -177,7 +181,6 @@ void Year::Wipe() {
       const std::uint64_t from =
           std::ranges::find(lineage.restores(), cluster_.id(), &backup::RestoredCluster::cluster_id)
               ->from;
-      replica->troubles.Tolerate("an adoption");
       Operate(*replica, [&](Disk& disk, const Files::Path& directory) {
         return backup::AddRestored(
             disk, directory,
@@ -236,7 +239,6 @@ void Year::RestoreFrom(const std::string& id) {
                                   .plan_id = {},
                                   .at = clock_.Now()});
     });
-    replica->troubles.Begin("a restore");
   }
   if (IsLossOnRecord()) AcceptLoss();  // as health::DataWatch does when it sees the restore
 }
@@ -245,7 +247,6 @@ void Year::AcceptLoss() {
   report_.Count("event: data loss ends");
   for (const auto& replica : replicas_) {
     replica->data_check.NoteLossEnded();
-    replica->troubles.Tolerate("an adoption");
     Operate(*replica, [this](Disk& disk, const Files::Path& directory) {
       return backup::AcceptLoss(disk, directory, false, clock_.Now()).status();
     });
@@ -292,7 +293,8 @@ void Year::Pin() {
     const StoredBackups& backups = replica->inventory.Scan();
     if (!backups.contains(id)) return;
     // `backup unpin` removes every pin, and the operator does not want to lose these.
-    for (const char* by : {"mass deletion", "archive, before", "assemble", "restore plan"}) {
+    for (const char* by :
+         {"mass deletion", "archive, before", "assemble", "restore plan", "corruption"}) {
       if (backups.at(id).IsPinnedBy(by, clock_.Now())) return;
     }
     report_.Count("event: unpin", id);

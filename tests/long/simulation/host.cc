@@ -31,6 +31,7 @@ class ObservedWindow final : public backup::ArchiveWindow {
     return cuts;
   }
   Status NoticeUnseenDeletion() override { return window_.NoticeUnseenDeletion(); }
+  void BorrowRoom(std::uint64_t bytes) override { window_.BorrowRoom(bytes); }
   Status CutBefore(const std::string& base) override {
     on_cut_();
     return window_.CutBefore(base);
@@ -93,7 +94,6 @@ void Host::Run(Task task) {
   if (task == Task::kKeepArchive && daemon_->keeper) daemon_->keeper->Run({});
   if (task == Task::kBackUp) RunNextJob();
   if (task == Task::kMaintain) daemon_->engine->Maintain(daemon_->settings, history_, {});
-  if (task == Task::kMaintain || task == Task::kStart) has_new_backup_ = false;
   if (task == Task::kCopy && daemon_->copier) {
     const Status copied = daemon_->copier->CopyPending({.at = SteadyTime::max(), .stop = {}});
     if (!copied.ok()) env_.log.Log(LogLevel::kError, "cannot copy backups", {{"error", copied}});
@@ -221,7 +221,6 @@ void Host::RunNextJob() {
     if (job.backup_ids.empty()) return;  // the next start resumes it
     job.state = backup::JobState::kSucceeded;
   }
-  has_new_backup_ = has_new_backup_ || job.state == backup::JobState::kSucceeded;
   queue_.pop_front();
   history_.push_back(std::move(job));
 }

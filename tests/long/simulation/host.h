@@ -47,7 +47,6 @@ class Host {
   bool has_last_job_succeeded() const {
     return !history_.empty() && last_job().state == backup::JobState::kSucceeded;
   }
-  bool has_new_backup() const { return has_new_backup_; }  // since the last kMaintain or start
   int starts() const { return starts_; }
   archive::Recorded archived() const;
   // The backups that a shorter archive window could start from, when the engine last asked.
@@ -84,7 +83,6 @@ class Host {
   std::vector<backup::Job> history_;
   std::uint32_t jobs_ = 0;
   int starts_ = 0;
-  bool has_new_backup_ = false;
   std::set<std::string> cut_bases_;
   std::unique_ptr<Daemon> daemon_;
 };

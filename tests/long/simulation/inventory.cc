@@ -40,6 +40,12 @@ bool StoredBackup::IsPinnedBy(std::string_view by, WallTime now) const {
   });
 }
 
+Bytes MeasureCompressed(const Disk::File& file) {
+  std::string buffer(ZSTD_compressBound(file.content.size()), '\0');
+  return static_cast<Bytes>(
+      ZSTD_compress(buffer.data(), buffer.size(), file.content.data(), file.content.size(), 1));
+}
+
 std::optional<Keys> ReadKeys(std::string snapshot) {
   constexpr std::size_t kTrailerBytes = 32;
   if (snapshot.starts_with("\x28\xb5\x2f\xfd")) {

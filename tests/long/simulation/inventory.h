@@ -31,6 +31,8 @@ struct StoredBackup {
 };
 using StoredBackups = std::map<std::string, StoredBackup>;  // by ID, so the oldest date is first
 
+Bytes MeasureCompressed(const Disk::File& file);
+
 // Returns the keys in a plain or compressed snapshot, or nullopt if it is damaged.
 std::optional<Keys> ReadKeys(std::string snapshot);
 

@@ -1,7 +1,6 @@
 #include "tests/long/simulation/policy_check.h"
 
 #include <fmt/core.h>
-#include <zstd.h>
 
 #include <algorithm>
 
@@ -11,6 +10,13 @@ namespace warden::simulation {
 namespace {
 
 using config::WhenFull;
+
+constexpr std::chrono::days kDay{1};
+constexpr std::chrono::minutes kMinute{1};
+
+Files::Path RecordOfCopy(const config::BackupConfig& config, const std::string& id) {
+  return config.directory / "copies/far" / (id + ".json");
+}
 
 Bytes SumBytes(const StoredBackups& backups, const Ids& ids) {
   Bytes bytes = 0;
@@ -28,19 +34,6 @@ Bytes FindLargest(const StoredBackups& backups, const Ids& ids, WallTime created
   return largest;
 }
 
-// Whether another good backup on this disk is newer or older by less than `distance`, or has the
-// same keys.
-bool HasNearDuplicate(const StoredBackups& backups, const Ids& among, const StoredBackup& one,
-                      Nanoseconds distance) {
-  return std::ranges::any_of(among, [&](const std::string& id) {
-    const StoredBackup& other = backups.at(id);
-    if (&other == &one || !other.is_good() || other.local_bytes == 0) return false;
-    if (other.manifest.cluster_id != one.manifest.cluster_id) return false;
-    return other.manifest.revision == one.manifest.revision ||
-           std::chrono::abs(other.manifest.created - one.manifest.created) < distance;
-  });
-}
-
 bool HasRecipients(const Disk::File& record, const config::DestinationConfig& destination) {
   return std::ranges::all_of(destination.age_recipients, [&](const std::string& recipient) {
     return record.content.find(recipient) != std::string::npos;
@@ -49,19 +42,23 @@ bool HasRecipients(const Disk::File& record, const config::DestinationConfig& de
 
 }  // namespace
 
-PolicyCheck::PolicyCheck(const HostContext& context, const Troubles& troubles)
-    : context_(context),
-      troubles_(troubles),
-      disk_(context.host.disk()),
-      config_(context.host.config()) {}
+PolicyCheck::PolicyCheck(const HostContext& context)
+    : context_(context), disk_(context.host.disk()), config_(context.host.config()) {}
 
 void PolicyCheck::BeforeTask(Task task) {
   task_ = task;
   task_started_ = context_.clock.Now();
   bucket_failures_ = context_.bucket.failures();
+  may_truncate_upload_ = context_.bucket.truncates_next_snapshot;
   has_given_up_history_ = has_removed_ = false;
   if (task == Task::kStart) trusted_offset_ = context_.ClockOffset();
-  if (ineffective_at_ && disk_.available() > *ineffective_at_) ineffective_at_.reset();
+  const auto distance = [&](WallTime time) { return std::chrono::abs(task_started_ - time); };
+  if (disk_.available() > ineffective_at_ || distance(ineffective_since_) > kDay - kMinute) {
+    ineffective_at_.reset();
+  }
+  if (task == Task::kBackUp && stalled_since_ && distance(*stalled_since_) > kDay + kMinute) {
+    stalled_since_.reset();
+  }
 }
 
 void PolicyCheck::AfterTask(bool has_crashed) {
@@ -71,51 +68,60 @@ void PolicyCheck::AfterTask(bool has_crashed) {
     context_.report.Require(
         record.ok() && std::max(record->backup_deleted, record->archive_shortened) >=
                            task_started_ - Milliseconds(1),
-        "rule 5: giving up history raises the alert", "");
+        "rule 3: giving up history raises the alert", "");
   }
   CheckSpread();
-  if (has_crashed) return ineffective_at_.reset();  // it had no time to see the effect
+  if (has_crashed) {
+    ineffective_at_.reset();  // it had no time to see the effect
+    return space_at_bad_snapshot_.reset();
+  }
+  if (task_ == Task::kCopy) CheckUploads();
+  if (task_ != Task::kBackUp) return;
   const bool has_succeeded = context_.host.has_last_job_succeeded();
-  if (task_ == Task::kBackUp && has_succeeded) trusted_offset_ = context_.ClockOffset();
-  if (task_ == Task::kMaintain && has_succeeded && !has_given_up_history_ && stalled_below_ &&
-      disk_.available() > *stalled_below_ + context_.cluster.database_bytes()) {
-    stalled_below_.reset();
+  if (has_succeeded) trusted_offset_ = context_.ClockOffset();
+  space_at_bad_snapshot_.reset();
+  if (!has_succeeded && !context_.host.last_job().backup_ids.empty()) {
+    space_at_bad_snapshot_ = SpaceForBackups();
   }
 }
 
 void PolicyCheck::CheckThinning(const std::string& id) {
   Report& report = context_.report;
-  const StoredBackups& backups = context_.inventory.Scan();
-  const StoredBackup& victim = backups.at(id);
-  report.Require(!ineffective_at_, "rule 5: it stops when deleting frees nothing", id);
-  if (!victim.is_good()) {
-    report.Count("room: quarantined snapshot deleted", id);
-    const auto is_evidence = [&](const auto& each) {
-      return each.first != id && each.second.is_quarantined();
-    };
-    return report.Require(std::ranges::any_of(backups, is_evidence),
-                          "rule 1: one quarantined snapshot stays as evidence", id);
-  }
+  CheckMoment(id);
+  const StoredBackup victim = context_.inventory.Scan().at(id);
+  if (!victim.is_good()) return report.Count("room: quarantined snapshot deleted", id);
   report.Count("room: backup thinned out", id);
-  CheckDestructiveStep(id);
-  const Ids retained = FindRetained(backups, *config_.retention, TrustedNow());
-  if (HasNearDuplicate(backups, retained, victim, std::chrono::hours(1))) {
-    report.Count("room: near-duplicate thinned out", id);
-  } else {
-    CheckNearDuplicatesAreGone(id);
-  }
-  const bool has_copy = !config_.destinations.empty() && context_.bucket.HasIntactCopy(id) &&
-                        disk_.Find(config_.directory / "copies/far" / (id + ".json")) != nullptr;
-  report.Require(!has_copy, "rule 4: a backup with a copy is offloaded, not deleted", id);
+  if (context_.IsLossOnRecord()) report.Count("room: thinned out during data loss", id);
+  CheckGoodHistoryMayGo(id);
   thinned_[id] = {victim, TrustedNow() - victim.manifest.created};
+
+  if (config_.destinations.empty()) return;
+  if (context_.bucket.HasIntactCopy(id) && disk_.Find(RecordOfCopy(config_, id)) != nullptr) {
+    report.Count("room: a backup with a copy was deleted", id);
+    return report.Require(!victim.IsPinnedBy("off-site archive", TrustedNow()) ||
+                              !context_.bucket.HasReadableCopy(id),
+                          "rule 1: a local shortage deletes nothing at a destination", id);
+  }
+  // The destination wants every pinned backup, and the newest one of each class.
+  if (context_.bucket.FindCopy(id) != nullptr || !victim.IsPinnedBy("", context_.clock.Now()))
+    return;
+  report.Count("room: a backup was deleted before its upload", id);
+  report.Require(IsOverdue(), "rule 3: pending uploads go only once the newest backup is too old",
+                 id);
+  const Options options = ListOptions();
+  const StoredBackups& backups = context_.inventory.Scan();
+  const Ids spread = FindAroundSpreadAges(
+      backups, FindRetained(backups, *config_.retention, TrustedNow()), TrustedNow());
+  for (const std::string& other : options.local_only) {
+    report.Require(spread.contains(other) || IsBase(other) || MayHaveLostData(),
+                   "rule 3: what awaits its upload goes last", fmt::format("{} for {}", id, other));
+  }
 }
 
 void PolicyCheck::CheckCut() {
   context_.report.Count("room: archive shortened");
-  context_.report.Require(!ineffective_at_, "rule 5: it stops when deleting frees nothing",
-                          "the archive");
-  CheckDestructiveStep("the archive");
-  CheckNearDuplicatesAreGone("the archive");
+  CheckMoment("the archive");
+  CheckGoodHistoryMayGo("the archive");
 }
 
 void PolicyCheck::CheckOffload(const std::string& id) {
@@ -123,7 +129,7 @@ void PolicyCheck::CheckOffload(const std::string& id) {
   context_.report.Count("room: backup offloaded", id);
   if (bucket.WasRenewed(id)) context_.report.Count("room: copy replaced for the new key", id);
   context_.report.Require(bucket.is_reachable && context_.inventory.CopyRestores(id),
-                          "rule 2: only a copy that restores with the current key counts", id);
+                          "rule 1: only a copy that restores with the current key counts", id);
 }
 
 void PolicyCheck::NoteRemoval(const std::string& id) {
@@ -133,51 +139,55 @@ void PolicyCheck::NoteRemoval(const std::string& id) {
     return;
   }
   context_.report.Count("room: a removal freed nothing", id);
-  stalled_below_ = disk_.available();
+  stalled_since_ = context_.clock.Now();
   // These backups are so small that a rewritten manifest can pass for their space.
-  if (has_given_up_history_ && !disk_.FreesSpace(config_.directory / (id + ".json"))) {
+  const bool is_measurable =
+      !disk_.FreesSpace(config_.directory / (id + ".json")) &&
+      8 * context_.inventory.Scan().at(id).local_bytes > context_.cluster.database_bytes();
+  if (has_given_up_history_ && is_measurable &&
+      context_.Room() < context_.cluster.database_bytes()) {
     ineffective_at_ = disk_.available();
+    ineffective_since_ = context_.clock.Now();
   }
 }
 
-void PolicyCheck::CheckDestructiveStep(const std::string& name) {
+// This runs before each step, so it also shows that no more is given up than necessary.
+void PolicyCheck::CheckMoment(const std::string& name) {
+  Report& report = context_.report;
+  const std::string detail = fmt::format("{}, room {}", name, context_.Room());
+  report.Require(task_ == Task::kBackUp, "rule 2: nothing is given up between backups", name);
+  const Bytes database = context_.cluster.database_bytes();
+  const Bytes for_archive = config_.archive ? std::max(database / 4, context_.ArchiveBytes()) : 0;
+  const Bytes missing = database + for_archive + kRecordBytes - context_.Room();
+  report.Require(missing > 0, "rule 2: nothing is given up while there is room", detail);
+  report.Require(missing > context_.ScratchBytes() + disk_.reader_bytes() || IsOverdue(),
+                 "rule 4: our own files cause no deletion", detail);
+  report.Require(!ineffective_at_, "rule 3: it stops for a day when deleting frees nothing", name);
+}
+
+void PolicyCheck::CheckGoodHistoryMayGo(const std::string& name) {
   Report& report = context_.report;
   has_given_up_history_ = true;
-  const std::string trouble = troubles_.FindCertain();
-  report.Require(trouble.empty(), "rule 3: nothing good is given up during " + trouble, name);
-  report.Require(task_ != Task::kBackUp || context_.cluster.revision() > 1,
-                 "rule 3: nothing good is given up for an empty cluster", name);
-  report.Require(context_.bucket.failures() == bucket_failures_,
-                 "rule 4: nothing good is given up after a failed offload", name);
+  report.Require(!IsKnownToBeCorrupt(), "rule 3: a bad snapshot displaces no good backup", name);
+  if (space_at_bad_snapshot_ && !disk_.has_snapshots()) {
+    const bool is_near_miss =
+        context_.cluster.database_bytes() - context_.Room() < 4 * kRecordBytes;
+    report.Require(SpaceForBackups() < *space_at_bad_snapshot_ || is_near_miss,
+                   "rule 3: a bad snapshot leads to no second round", name);
+  }
+  CheckCompressed("rule 3: compression comes first");
 
   const Options options = ListOptions();
-  report.Require(options.quarantined.size() <= 1, "rule 1: quarantined snapshots go first", name);
-  Ids cheaper = options.copied;
-  cheaper.insert(options.expired.begin(), options.expired.end());
-  for (const std::string& id : cheaper) {
-    report.Require(IsBase(id), "rule 4: expired and copied backups go first",
-                   fmt::format("{} for {}", name, id));
+  for (const std::string& id : options.quarantined) {
+    report.Require(IsBase(id), "rule 3: quarantined snapshots go first", name);
   }
-}
-
-void PolicyCheck::CheckNearDuplicatesAreGone(const std::string& name) {
-  if (task_ == Task::kMaintain && !context_.host.has_new_backup()) return;  // it may only cut
-  const WallTime now = TrustedNow();
-  const StoredBackups& backups = context_.inventory.Scan();
-  const Ids retained = FindRetained(backups, *config_.retention, now);
-  const Ids spread = FindAroundSpreadAges(backups, retained, now);
-  for (const std::string& id : ListOptions().local_only) {
-    const StoredBackup& stored = backups.at(id);
-    if (spread.contains(id) || stored.IsPinnedBy("", now) || IsBase(id)) continue;
-    Ids next;  // a base does not count, because it may expire with its pin
-    for (auto each = retained.upper_bound(id); each != retained.end() && next.empty(); ++each) {
-      const StoredBackup& newer = backups.at(*each);
-      if (!newer.manifest.is_assembled() && newer.manifest.created <= now) next.insert(*each);
-    }
-    std::erase_if(next, [this](const std::string& duplicate) { return IsBase(duplicate); });
-    context_.report.Require(
-        stored.manifest.is_assembled() || !HasNearDuplicate(backups, next, stored, Nanoseconds(0)),
-        "rule 1: near-duplicates go first", fmt::format("{} for {}", name, id));
+  Ids cheaper = MayHaveLostData() ? Ids() : options.expired;
+  if (context_.bucket.failures() == bucket_failures_) {
+    cheaper.insert(options.offloadable.begin(), options.offloadable.end());
+  }
+  for (const std::string& id : cheaper) {
+    report.Require(IsBase(id), "rule 3: expiry and offloading come first",
+                   fmt::format("{} for {}", name, id));
   }
 }
 
@@ -199,101 +209,117 @@ void PolicyCheck::CheckSpread() {
     std::erase_if(thinned_, [&](const auto& each) { return !retained.contains(each.first); });
     for (const auto& [id, thinned] : thinned_) {
       context_.report.Require(thinned.age < age,
-                              fmt::format("rule 2: a {}-day-old backup restores", age.count()), id);
+                              fmt::format("rule 1: a {}-day-old backup restores", age.count()), id);
     }
   }
 }
 
-void PolicyCheck::CheckRefusal(Bytes scratch_bytes) {
+void PolicyCheck::CheckUploads() {
+  const Bucket& bucket = context_.bucket;
+  const StoredBackups& backups = context_.inventory.Scan();
+  // Small records still need some space, and replicas may count on each other's copies.
+  if (config_.destinations.empty() || config_.lock || backups.empty() || may_truncate_upload_ ||
+      bucket.failures() != bucket_failures_ || !bucket.is_reachable ||
+      disk_.available() < kMargin) {
+    return;
+  }
+  const auto& [id, newest] = *backups.rbegin();
+  const bool has_later_copy = std::ranges::any_of(bucket.objects(), [&id = id](const auto& each) {
+    return each.first.starts_with("20") && each.first.substr(0, id.size()) > id;
+  });
+  if (!newest.is_good() || has_later_copy) return;
+  if (context_.Room() < 0) context_.report.Count("check: uploads below the floor");
+  context_.report.Require(bucket.FindCopy(id) != nullptr, "rule 4: an upload needs no room", id);
+}
+
+void PolicyCheck::CheckRefusal() {
   Report& report = context_.report;
   const StoredBackups& backups = context_.inventory.Scan();
+  const backup::Job& job = context_.host.last_job();
+  report.Require(job.error.find("more are needed") != std::string::npos,
+                 "rule 5: a refusal says how much space is needed", job.error);
+  CheckCompressed("rule 4: every backup is compressed before one is refused");
+  if (disk_.has_snapshots() || stalled_since_) {
+    return report.Count("room: none, because deleting frees nothing");
+  }
+  if (disk_.reader_bytes() > 0 && !IsOverdue()) {
+    return report.Count("room: none, because a command uses it");
+  }
+
   const Options options = ListOptions();
   const WhenFull setting = config_.disk.when_full;
-  const Bytes missing = context_.cluster.database_bytes() + kRecordBytes - context_.Room();
-  CheckCompressed();
-
-  Bytes removable = scratch_bytes;
-  if (context_.IsLossOnRecord()) {
-    report.Count("room: none, because data loss is on record");
-  } else if (context_.cluster.revision() == 1) {
-    report.Count("room: none, because the cluster was just wiped");
-  } else if (disk_.has_snapshots() && !stalled_below_) {
-    report.Count("room: none, because nothing frees space");
-  } else {
-    if (!disk_.has_snapshots()) removable += SumBytes(backups, options.expired);
-    for (const std::string& id : options.copied) {
-      const bool is_possible =
-          setting != WhenFull::kRefuse && context_.bucket.is_reachable && !disk_.has_snapshots();
-      if (is_possible && !IsBase(id)) removable += backups.at(id).local_bytes;
-    }
-    if (setting == WhenFull::kThin && !stalled_below_) {
-      removable += SumBytes(backups, options.quarantined) -
-                   FindLargest(backups, options.quarantined, WallTime::max());
-    }
-    const Bytes thinnable = setting == WhenFull::kThin ? SumThinnable(options) : 0;
-    const std::string reason = FindReasonNotToThin(options);
-    if (reason.empty()) removable += thinnable;
-    if (!reason.empty() && thinnable > 0) report.Count("room: none, because of " + reason);
-    if (reason.empty() && removable > 0) report.Count("room: none, because it would not help");
+  Bytes removable = context_.ScratchBytes();
+  if (!MayHaveLostData()) removable += SumBytes(backups, options.expired);
+  for (const std::string& id : options.offloadable) {
+    if (setting != WhenFull::kRefuse && !IsBase(id)) removable += backups.at(id).local_bytes;
+  }
+  if (setting == WhenFull::kThin) {
+    removable += SumBytes(backups, options.quarantined);
+    if (!IsKnownToBeCorrupt()) removable += SumThinnable(options);
+    removable += FindEvidentSaving();
+    if (!options.pending.empty() && !IsOverdue()) report.Count("room: none, because uploads wait");
+    report.Count("room: none, because it would not help");
   }
   // The pins and markers of the steps can use up the last bytes of the room that they have made.
+  const Bytes missing = context_.cluster.database_bytes() + kRecordBytes - context_.Room();
   const bool is_near_miss = has_removed_ && missing < 3 * kRecordBytes;
-  report.Require(removable < missing || is_near_miss,
-                 "a backup is refused only if a rule demands it",
-                 fmt::format("missing {}, removable {}: {}", missing, removable,
-                             Join(context_.host.last_job().notes, "; ")));
+  report.Require(
+      removable < missing || is_near_miss,
+      "rule 6: backups never stay stopped while unprotected data could make room",
+      fmt::format("missing {}, removable {}: {}", missing, removable, Join(job.notes, "; ")));
 }
 
-void PolicyCheck::CheckCompressed() {
+void PolicyCheck::CheckCompressed(const std::string& rule) {
   if (!config_.disk.compress || disk_.has_snapshots()) return;
-  const WallTime now = TrustedNow();
-  const StoredBackups& backups = context_.inventory.Scan();
-  Ids plain;
-  bool has_newest = false;
-  for (auto each = backups.rbegin(); each != backups.rend(); ++each) {
-    const auto& [id, stored] = *each;
-    const bool is_snapshot = stored.is_good() && !stored.manifest.is_assembled();
-    if (is_snapshot && !stored.manifest.IsFromFuture(context_.clock.Now()) &&
-        !std::exchange(has_newest, true)) {
-      continue;
-    }
-    if (!stored.is_plain || stored.IsPinnedBy("assemble", now)) continue;
-    if (stored.IsPinnedBy("restore plan", now)) continue;
-    const std::string& content = disk_.Find(config_.directory / (id + ".db"))->content;
-    std::string buffer(ZSTD_compressBound(content.size()), '\0');
-    const auto bytes = static_cast<Bytes>(
-        ZSTD_compress(buffer.data(), buffer.size(), content.data(), content.size(), 1));
-    if (2 * bytes > context_.Room()) return;  // the compressed file needs room too
-    plain.insert(id);
+  // The first file that does not fit ends a pass, so only the oldest one counts.
+  for (const auto& [id, stored] : context_.inventory.Scan()) {
+    if (!stored.is_plain) continue;
+    const Bytes bytes = MeasureCompressed(*disk_.Find(config_.directory / (id + ".db")));
+    return context_.report.Require(2 * bytes > context_.Room(), rule, id);
   }
-  context_.report.Require(plain.empty() || !has_newest, "rule 3: compression continues",
-                          plain.empty() ? "" : *plain.begin());
 }
 
-std::string PolicyCheck::FindReasonNotToThin(const Options& options) const {
-  if (std::string trouble = troubles_.FindPossible(TrustedNow()); !trouble.empty()) return trouble;
-  if (stalled_below_) return "a deletion that freed nothing";
-  const bool is_refused =
-      !options.uncertain.empty() || (!context_.bucket.is_reachable && !options.copied.empty());
-  return is_refused ? "a refused offload" : "";
+// A part of what compressing the newest backup would free, if all backups compress well.
+Bytes PolicyCheck::FindEvidentSaving() const {
+  const StoredBackups& backups = context_.inventory.Scan();
+  bool has_compressed = false;
+  for (const auto& [id, stored] : backups) {
+    const Disk::File* plain = disk_.Find(config_.directory / (id + ".db"));
+    const Bytes bytes = plain != nullptr ? MeasureCompressed(*plain) : stored.local_bytes;
+    if (4 * bytes > static_cast<Bytes>(stored.manifest.size_bytes)) return 0;
+    has_compressed = has_compressed || (plain == nullptr && bytes > 0);
+  }
+  if (!has_compressed) return 0;
+  const StoredBackup& newest = backups.rbegin()->second;
+  const bool is_current = newest.is_good() && !newest.manifest.is_assembled() &&
+                          newest.manifest.created <= context_.clock.Now();
+  return is_current && newest.is_plain
+             ? std::min(newest.local_bytes, context_.cluster.database_bytes()) / 3
+             : 0;
 }
 
 bool PolicyCheck::WasInterrupted() const {
-  return disk_.has_snapshots() || context_.bucket.failures() != bucket_failures_ ||
-         !ListOptions().uncertain.empty();
+  return disk_.has_snapshots() || disk_.reader_bytes() > 0 ||
+         context_.bucket.failures() != bucket_failures_;
 }
 
 Bytes PolicyCheck::SumThinnable(const Options& options) const {
   const StoredBackups& backups = context_.inventory.Scan();
-  Bytes bytes = SumBytes(backups, options.local_only);
-  for (const std::chrono::days age : kSpreadAges) {
-    bytes -= FindLargest(backups, options.local_only, TrustedNow() - age);
-  }
-  bytes = std::max<Bytes>(bytes, 0);
+  const WallTime now = TrustedNow();
+  Ids deletable = options.local_only;
   for (const std::string& id : options.copied) {
+    // The destination's window needs its bases.
+    if (!IsBase(id) && !backups.at(id).IsPinnedBy("off-site archive", now)) deletable.insert(id);
+  }
+  if (IsOverdue()) deletable.insert(options.pending.begin(), options.pending.end());
+  Bytes bytes = SumBytes(backups, deletable);
+  for (const std::chrono::days age : kSpreadAges)
+    bytes -= FindLargest(backups, deletable, now - age);
+  for (const std::string& id : options.offloadable) {
     if (IsBase(id)) bytes += backups.at(id).local_bytes;
   }
-  return bytes;
+  if (MayHaveLostData()) bytes -= FindLargest(backups, deletable, WallTime::max());
+  return std::max<Bytes>(bytes, 0);
 }
 
 PolicyCheck::Options PolicyCheck::ListOptions() const {
@@ -302,31 +328,29 @@ PolicyCheck::Options PolicyCheck::ListOptions() const {
   const Ids retained = FindRetained(backups, *config_.retention, now);
   const Ids exempt = FindExemptFromSpace(backups, *config_.retention, now);
   const Ids due = FindDueAtDestination();
-  // A destination that has lost copies is not trusted with the spread.
-  const Ids stay_local = disk_.Find(config_.directory / "claims/far.lost") != nullptr
-                             ? FindAroundSpreadAges(backups, retained, now)
-                             : Ids();
+  // A replica must first tell the others, and a destination that has lost copies is not trusted
+  // with the spread.
+  const bool may_refuse = config_.lock || !context_.bucket.is_reachable ||
+                          disk_.Find(config_.directory / "claims/far.lost") != nullptr;
   Options options;
   for (const auto& [id, stored] : backups) {
     if (exempt.contains(id) || stored.local_bytes == 0) continue;
-    // A crash can leave a copy that the host does not know about yet.
-    const Disk::File* record = disk_.Find(config_.directory / "copies/far" / (id + ".json"));
-    const bool is_known = record != nullptr;
-    // A copy for a lost key must be replaced first, which needs room. After a crash between the
-    // upload and its record, the host replaces it again.
-    const bool is_current = is_known && context_.bucket.HasReadableCopy(id) &&
+    // A crash can leave a copy that the host does not know about yet, and one for a lost key must
+    // be replaced first.
+    const Disk::File* record = disk_.Find(RecordOfCopy(config_, id));
+    const bool is_current = record != nullptr && context_.bucket.HasReadableCopy(id) &&
                             HasRecipients(*record, config_.destinations.front());
-    const bool is_readable =
-        is_current || (context_.bucket.HasIntactCopy(id) &&
-                       context_.Room() > static_cast<Bytes>(stored.manifest.size_bytes) * 2);
     if (!retained.contains(id)) {
       options.expired.insert(id);
     } else if (stored.is_quarantined()) {
       options.quarantined.insert(id);
-    } else if (is_known && is_readable && !config_.lock && !stay_local.contains(id)) {
-      options.copied.insert(id);  // a replica must first tell the others
-    } else if (is_known || due.contains(id) || context_.bucket.FindCopy(id) != nullptr) {
-      options.uncertain.insert(id);
+    } else if (is_current) {
+      (may_refuse ? options.copied : options.offloadable).insert(id);
+    } else if (record != nullptr) {
+      // The host may not know that the copy is bad.
+      if (!IsBase(id) && !stored.IsPinnedBy("off-site archive", now)) options.pending.insert(id);
+    } else if (due.contains(id) || context_.bucket.FindCopy(id) != nullptr) {
+      options.pending.insert(id);
     } else {
       options.local_only.insert(id);
     }
@@ -347,6 +371,29 @@ Ids PolicyCheck::FindDueAtDestination() const {
 bool PolicyCheck::IsBase(const std::string& id) const {
   return context_.host.cut_bases().contains(id) ||
          context_.inventory.Scan().at(id).IsPinnedBy("archive", TrustedNow());
+}
+
+bool PolicyCheck::IsOverdue() const {
+  const WallTime now = context_.clock.Now();
+  return std::ranges::none_of(context_.inventory.Scan(), [&](const auto& each) {
+    const backup::Manifest& manifest = each.second.manifest;
+    return each.second.is_good() && !manifest.is_assembled() && !manifest.IsFromFuture(now) &&
+           now - manifest.created <= config_.objective;
+  });
+}
+
+bool PolicyCheck::MayHaveLostData() const {
+  return context_.IsLossOnRecord() || context_.cluster.revision() == 1;
+}
+
+bool PolicyCheck::IsKnownToBeCorrupt() const {
+  const Corruption corruption = context_.cluster.corruption();
+  return corruption == Corruption::kAlarm || corruption == Corruption::kFailedCheck;
+}
+
+Bytes PolicyCheck::SpaceForBackups() const {
+  return context_.Room() + disk_.used() - context_.ArchiveBytes() -
+         context_.cluster.database_bytes();
 }
 
 WallTime PolicyCheck::TrustedNow() const {

@@ -1,9 +1,12 @@
-// Holds a host to the five rules for making room, and to taking every backup that they allow:
-// 1. Quarantined snapshots go before good ones, apart from one. So do near-duplicates.
-// 2. The newest backups stay restorable, and so do a day-old and a week-old one.
-// 3. Nothing good is thinned or cut during trouble, but compression continues.
-// 4. A safe step that is refused never falls through to a destructive one.
-// 5. Giving up history notifies someone, and stops after the first attempt that frees nothing.
+// Holds a host to the disk policy, without using the product's code for it:
+// 1. A protected set is never given up. (Also data_check.h, which restores it.)
+// 2. History is given up only when a backup is due, and there is no room for it and for the
+// archive.
+// 3. The least that makes it fit goes, in a fixed order, and someone is notified. What exists
+//    nowhere else goes last, and a bad snapshot costs no second round.
+// 4. Our own work never causes a deletion or a deadlock.
+// 5. If the protected set leaves no room, the backup fails and says how much space is needed.
+// 6. Backups never stay stopped while unprotected data could make room.
 //
 // The Check functions are called just before the change.
 #pragma once
@@ -11,15 +14,14 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
-#include "tests/long/simulation/troubles.h"
+#include "tests/long/simulation/host_context.h"
 
 namespace warden::simulation {
 
 class PolicyCheck {
  public:
-  PolicyCheck(const HostContext& context, const Troubles& troubles);
+  explicit PolicyCheck(const HostContext& context);
 
   void BeforeTask(Task task);
   void AfterTask(bool has_crashed);
@@ -29,8 +31,7 @@ class PolicyCheck {
   void CheckOffload(const std::string& id);
   // For every backup whose file is removed to make room.
   void NoteRemoval(const std::string& id);
-  // `scratch_bytes` could be removed too.
-  void CheckRefusal(Bytes scratch_bytes);
+  void CheckRefusal();
 
   // The simulation itself has destroyed a backup, or has changed how old they seem.
   void ForgetThinned() { thinned_.clear(); }
@@ -43,8 +44,9 @@ class PolicyCheck {
   struct Options {
     Ids expired;
     Ids quarantined;
-    Ids copied;     // it can certainly be offloaded, once the archive does not need it
-    Ids uncertain;  // it belongs at the destination, but the offload may be refused
+    Ids offloadable;  // certainly, once the archive does not need it
+    Ids copied;       // it has a copy, but the offload may be refused
+    Ids pending;      // it may still await its upload
     Ids local_only;
   };
   struct ThinnedBackup {
@@ -53,32 +55,40 @@ class PolicyCheck {
   };
 
   Options ListOptions() const;
-  void CheckDestructiveStep(const std::string& name);
-  void CheckNearDuplicatesAreGone(const std::string& name);
+  void CheckMoment(const std::string& name);
+  void CheckGoodHistoryMayGo(const std::string& name);
   void CheckSpread();
-  void CheckCompressed();
-  std::string FindReasonNotToThin(const Options& options) const;
+  void CheckCompressed(const std::string& rule);
+  void CheckUploads();
   Bytes SumThinnable(const Options& options) const;
+  Bytes FindEvidentSaving() const;
   Ids FindDueAtDestination() const;  // may include too many
   bool IsBase(const std::string& id) const;
+  bool IsOverdue() const;
+  bool MayHaveLostData() const;
+  bool IsKnownToBeCorrupt() const;
+  // The space that is left for backups if the next snapshot is taken.
+  Bytes SpaceForBackups() const;
   // A clock that has just jumped ahead is no reason to consider anything old.
   WallTime TrustedNow() const;
 
   const HostContext context_;
-  const Troubles& troubles_;
   Disk& disk_;
   const config::BackupConfig& config_;
   Task task_ = Task::kStart;
   WallTime task_started_{};
-  int bucket_failures_ = 0;       // before this task
+  int bucket_failures_ = 0;  // before this task
+  bool may_truncate_upload_ = false;
   Nanoseconds trusted_offset_{};  // of the wall clock, at the last backup or start
   bool has_given_up_history_ = false;
   bool has_removed_ = false;  // a backup's file, in this task
   std::map<std::string, ThinnedBackup> thinned_;
-  // The free space when history was given up for nothing, until there is more than that.
+  std::optional<Bytes> space_at_bad_snapshot_;  // SpaceForBackups, if the last one was bad
+  // The free space when history was given up for nothing, until there is more or a day has passed.
   std::optional<Bytes> ineffective_at_;
-  // With so much free space, the host must have noticed that deleting works again.
-  std::optional<Bytes> stalled_below_;
+  WallTime ineffective_since_{};
+  // When a removal last freed nothing.
+  std::optional<WallTime> stalled_since_;
 };
 
 }  // namespace warden::simulation

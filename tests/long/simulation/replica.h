@@ -19,13 +19,14 @@ struct Replica {
   Host host;
   Inventory inventory;
   const HostContext context;
-  Troubles troubles{context};
-  PolicyCheck policy_check{context, troubles};
+  PolicyCheck policy_check{context};
   SpaceCheck space_check{context, policy_check};
-  DataCheck data_check{context, troubles};
+  DataCheck data_check{context};
 
   int number = 0;
   bool is_switched_off = false;
+  int databases = 0;        // how many times the database fits into the usual room
+  int spare_databases = 0;  // what the operator has freed on top of that
   Bytes usual_room = 0;
   bool is_disk_filled = false;
   int refusals = 0;                // in a row

@@ -78,7 +78,7 @@ Ids FindExemptFromSpace(const StoredBackups& backups, const config::RetentionCon
   for (auto each = backups.rbegin(); each != backups.rend(); ++each) {
     const auto& [id, stored] = *each;
     for (const char* by : {"manual", "assemble", "mass deletion", "archive, before", "restore plan",
-                           "backup adopt"}) {
+                           "backup adopt", "corruption"}) {
       if (stored.IsPinnedBy(by, now)) ids.insert(id);
     }
     const backup::Manifest& manifest = stored.manifest;

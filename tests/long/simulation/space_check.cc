@@ -6,20 +6,18 @@
 #include <utility>
 
 namespace warden::simulation {
+
 namespace {
 
 using config::WhenFull;
 
-bool Contains(const Files::Path& path, std::string_view part) {
-  return path.native().find(part) != std::string::npos;
-}
-
-bool IsSnapshotFile(const Files::Path& path) {
-  return Contains(path, ".db") && !Contains(path, ".offsite");
-}
-
-bool IsScratchFile(const Files::Path& path) {
-  return IsSnapshotFile(path) && (Contains(path, ".partial") || Contains(path, "/spool/"));
+bool HasIncompressibleBackup(const HostContext& context) {
+  return std::ranges::any_of(context.inventory.Scan(), [&](const auto& each) {
+    const auto& [id, stored] = each;
+    const Disk::File* plain = context.host.disk().Find(context.host.directory() / (id + ".db"));
+    const Bytes bytes = plain != nullptr ? MeasureCompressed(*plain) : stored.local_bytes;
+    return 4 * bytes > static_cast<Bytes>(stored.manifest.size_bytes);
+  });
 }
 
 }  // namespace
@@ -33,17 +31,16 @@ SpaceCheck::SpaceCheck(const HostContext& context, PolicyCheck& policy)
 void SpaceCheck::BeforeTask(Task task) {
   task_ = task;
   written_.clear();
-  has_snapshot_begun_ = has_cut_archive_ = false;
+  has_snapshot_begun_ = false;
 }
 
 void SpaceCheck::AfterTask() {
   Report& report = context_.report;
   if (policy_.has_given_up_history() && !policy_.WasInterrupted()) {
-    // Between jobs, the daemon knows the size of the database only from its newest backup, and that
-    // size is also part of some floors.
-    const Bytes database = context_.cluster.database_bytes();
-    const Bytes needed = task_ == Task::kBackUp ? database - 2 * kRecordBytes : -database;
-    report.Require(has_snapshot_begun_ || context_.Room() + ScratchBytes() >= needed,
+    Bytes needed = context_.cluster.database_bytes() - 2 * kRecordBytes;
+    // The host cannot know in advance that the newest backup no longer compresses.
+    if (config_.disk.compress && HasIncompressibleBackup(context_)) needed = 0;
+    report.Require(has_snapshot_begun_ || context_.Room() + context_.ScratchBytes() >= needed,
                    "nothing is deleted unless it helps", fmt::format("room {}", context_.Room()));
   }
   if (task_ == Task::kStart && !context_.host.is_running()) {
@@ -93,17 +90,17 @@ void SpaceCheck::CheckRemoval(const Files::Path& path) {
 }
 
 void SpaceCheck::CheckCut() {
-  has_cut_archive_ = true;
   CheckDestructiveStep(WhenFull::kThin, "the archive");
   policy_.CheckCut();
 }
 
 void SpaceCheck::CheckBackupDeletion(const std::string& id) {
   Report& report = context_.report;
-  report.Require(!context_.IsLossOnRecord(), "nothing is deleted while data loss is on record", id);
   const StoredBackups& backups = context_.inventory.Scan();
   if (!backups.at(id).restores) return;  // its only copy was damaged
-  if (FindRetained(backups, *config_.retention, context_.clock.Now()).contains(id)) {
+  // Nothing expires while data loss is on record.
+  if (context_.IsLossOnRecord() ||
+      FindRetained(backups, *config_.retention, context_.clock.Now()).contains(id)) {
     CheckDestructiveStep(WhenFull::kThin, id);
     policy_.CheckThinning(id);
   } else {
@@ -129,15 +126,15 @@ void SpaceCheck::CheckDestructiveStep(WhenFull needed, const std::string& name) 
   Report& report = context_.report;
   const std::string detail = fmt::format("{}, room {}", name, context_.Room());
   report.Require(config_.disk.when_full >= needed, "only what is configured is given up", detail);
-  report.Require(!context_.IsLossOnRecord(), "nothing is deleted while data loss is on record",
-                 name);
-  report.Require(context_.Room() + disk_.used() > 0, "nothing is deleted unless it helps", detail);
+  report.Require(context_.Room() + disk_.used() + disk_.reader_bytes() > 0,
+                 "nothing is deleted unless it helps", detail);
 
   Bytes database = context_.cluster.database_bytes();
   for (const auto& [id, stored] : context_.inventory.Scan()) {
     database = std::max(database, static_cast<Bytes>(stored.manifest.size_bytes));
   }
-  const Bytes ample = FloorOf(config_.disk, database) + kMargin + 2 * database;
+  const Bytes ample =
+      FloorOf(config_.disk, database) + kMargin + 2 * database + context_.ArchiveBytes();
   report.Require(disk_.available() < ample, "nothing is given up while there is room", detail);
 }
 
@@ -146,15 +143,7 @@ void SpaceCheck::CheckRefusal() {
   const backup::Job& job = context_.host.last_job();
   report.Count("backup: refused", fmt::format("room {}", context_.Room()));
   report.Require(job.state == backup::JobState::kFailed, "a refused backup is a failure", job.id);
-  policy_.CheckRefusal(ScratchBytes());
-}
-
-Bytes SpaceCheck::ScratchBytes() const {
-  Bytes bytes = 0;
-  disk_.Walk(config_.directory, [&](const Files::Path& path, const Disk::File& file) {
-    if (IsScratchFile(path)) bytes += file.size();
-  });
-  return bytes;
+  policy_.CheckRefusal();
 }
 
 }  // namespace warden::simulation

@@ -19,7 +19,6 @@ class SpaceCheck {
   void CheckCut();
   // Not called after a crash.
   void AfterTask();
-  bool has_cut_archive() const { return has_cut_archive_; }  // in the last task
 
  private:
   void CheckBackupDeletion(const std::string& id);
@@ -28,8 +27,6 @@ class SpaceCheck {
   void CheckDestructiveStep(config::WhenFull needed, const std::string& name);
   void CheckRefusal();
 
-  Bytes ScratchBytes() const;
-
   const HostContext context_;
   PolicyCheck& policy_;
   Disk& disk_;
@@ -37,7 +34,6 @@ class SpaceCheck {
   Task task_ = Task::kStart;
   std::set<std::uint64_t> written_;  // the files that the task has written to
   bool has_snapshot_begun_ = false;
-  bool has_cut_archive_ = false;
 };
 
 }  // namespace warden::simulation

@@ -69,7 +69,6 @@ void Year::PlanRestore() {
                                 .at = clock_.Now()});
   });
   chosen_->data_check.NoteRestoreSource(id, until);
-  chosen_->troubles.Begin("a restore");
   if (!dice_.OneIn(3)) SqueezeDisk();
   ScheduledStep(hours(4));
   ScheduledStep(dice_.OneIn(2) ? hours(4) : days(3));
@@ -94,7 +93,6 @@ void Year::RecoverRevision() {
   if (id.empty()) return;
   report_.Count("event: a recovery needs space", id);
   replica.data_check.NoteRestoreSource(id, clock_.Now() + days(7) - hours(1));
-  replica.troubles.Begin("a restore");
   if (dice_.OneIn(2)) Step(hours(1), [this] { Write(1); });
   RestoreFrom(id);
   // The operator may need a second attempt, at a better moment.

@@ -14,6 +14,7 @@ constexpr std::size_t kValueBytes = 3'000;
 config::BackupConfig DrawConfig(std::uint64_t seed, int hosts, retention::Dice& dice) {
   config::BackupConfig config;
   config.directory = "/srv/backups";
+  config.objective = std::chrono::hours(3);
   config::RetentionConfig& retention = config.retention.emplace();
   retention.keep_verified_min = dice.Between(1, 2);
   retention.rules = {{.keep_last = 1}};
@@ -83,13 +84,30 @@ std::shared_ptr<Replica> Year::MakeReplica(const config::BackupConfig& config) {
     check.CheckWrite(path, file, added);
   };
   disk.on_remove = [&check](const Files::Path& path) { check.CheckRemoval(path); };
-  replica->host.on_cut = [&disk, &check] {
-    if (!disk.has_crashed()) check.CheckCut();
+  replica->host.on_cut = [&disk, &check, &data = replica->data_check] {
+    if (disk.has_crashed()) return;
+    check.CheckCut();
+    data.NoteCut();
   };
-  const int scale = config.disk.when_full == config::WhenFull::kRefuse ? 3 : 1;
-  replica->usual_room = cluster_.database_bytes() * dice_.Between(8, 20) * scale;
-  LeaveForBackups(*replica, replica->usual_room);
+  replica->databases = dice_.Between(3, 10);
+  // Nothing makes room there, so the disk must hold whatever retention keeps.
+  if (config.disk.when_full == config::WhenFull::kRefuse) replica->databases *= 5;
+  ResizeDisk(*replica);
   return replica;
+}
+
+void Year::ResizeDisk(Replica& replica) {
+  // Otherwise a disk that the protected backups have outgrown would stay full all year.
+  if (replica.refusals >= 3) {
+    report_.Count("event: the operator frees space");
+    replica.spare_databases += 3;
+  } else if (replica.spare_databases > 0 && replica.refusals == 0) {
+    --replica.spare_databases;
+  }
+  // The disk does not shrink with a wipe or a mass deletion.
+  sized_for_ = std::max(sized_for_, cluster_.database_bytes());
+  replica.usual_room = sized_for_ * (replica.databases + replica.spare_databases);
+  LeaveForBackups(replica, replica.usual_room);
 }
 
 const std::shared_ptr<Replica>& Year::PickReplica() {
@@ -107,16 +125,12 @@ const Report& Year::Play() {
   while (clock_.Steady() < end) {
     chosen_ = PickReplica();
     PlayEvent();
-    for (const auto& replica : replicas_) {
-      // Otherwise a disk that the protected backups have outgrown would stay full all year.
-      if (replica->refusals < 4 || replica->is_disk_filled) continue;
-      report_.Count("event: the operator frees space");
-      replica->usual_room += 4 * cluster_.database_bytes();
-      LeaveForBackups(*replica, replica->usual_room);
-    }
     // Short gaps let the pins and the archive window of one episode reach into the next.
     const std::chrono::days gap(dice_.OneIn(3) ? 72 : 1);
     ScheduledStep(std::chrono::hours(7) + dice_.UpTo(gap));
+    for (const auto& replica : replicas_) {
+      if (!replica->is_disk_filled) ResizeDisk(*replica);
+    }
   }
   if (replicas_.size() > 1) Settle();
   return report_;
@@ -213,7 +227,6 @@ bool Year::Run(Replica& replica, Task task) {
     replica.space_check.AfterTask();
   }
   replica.policy_check.AfterTask(has_crashed);
-  if (replica.space_check.has_cut_archive()) replica.data_check.ForgetArchivedRevisions();
   replica.data_check.CheckBackups(task);
   if (task == Task::kCopy && replicas_.size() > 1) bucket_check_.AfterCopying(replica);
   if (report_.violations.size() > violations) TraceBackups(replica);

@@ -20,6 +20,8 @@ class Year {
 
  private:
   std::shared_ptr<Replica> MakeReplica(const config::BackupConfig& config);
+  // Keeps the room for backups at 3 to 10 times the database.
+  void ResizeDisk(Replica& replica);
   const std::shared_ptr<Replica>& PickReplica();
   bool IsLossOnRecord() const;  // on any host
   // Lets time pass, applies `change`, and gives each task its turn.
@@ -70,6 +72,11 @@ class Year {
   void RecoverRevision();
   void SnapshotFileSystem();
 
+  void ReadOldState();
+  void CleanUpDaily();
+  void ExpireLeases();
+  void ReturnAfterOutage();
+
   void ReplaceHost();
   void SwitchHostOff();
   void PassQuietDays(int count);
@@ -93,6 +100,7 @@ class Year {
   std::vector<void (Year::*)()> deck_;                 // the next episodes, the last one first
   std::optional<Task> crashing_task_;
   int keys_created_ = 0;
+  Bytes sized_for_ = 0;
   bool is_compressible_ = true;
   bool can_crash_ = true;
 };

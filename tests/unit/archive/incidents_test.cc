@@ -73,12 +73,14 @@ class IncidentsTest : public ::testing::Test {
   }
   KeyCounts Alerts() {
     KeyCounts found;
-    for (const deletions::DeletionIncident& each : FindMassDeletions(tracker_.List(), 100)) {
+    for (const deletions::DeletionIncident& each :
+         FindMassDeletions(tracker_.List(), 100, memory_)) {
       found.push_back(each.keys);
       testing::Transcribe(each.Describe());
     }
     return found;
   }
+  std::vector<deletions::DeletionIncident> memory_;
   static std::string At(std::int64_t revision, std::uint64_t keys) {
     return std::to_string(revision) + ": " + std::to_string(keys);
   }
@@ -268,7 +270,20 @@ TEST_F(IncidentsTest, RepeatedCiCleanupsAreIgnoredButDeletingAnOldNamespaceIsNot
   Delete("configmaps/prod/c", 111);
   ASSERT_EQ(Alerts().size(), 4U);
   EXPECT_EQ(Alerts().back(), 111U);
-  EXPECT_TRUE(FindMassDeletions(tracker_.List(), 0).empty());
+  EXPECT_TRUE(FindMassDeletions(tracker_.List(), 0, memory_).empty());
+}
+
+TEST_F(IncidentsTest, ANightlyCleanupIsReportedOnlyForItsFirstThreeRuns) {
+  for (int night = 0; night < 12; ++night) {
+    const std::string prefix = "configmaps/jobs/night" + std::to_string(night) + "-";
+    now_ += std::chrono::hours(12);
+    PutMany(prefix, 150);
+    now_ += std::chrono::hours(12) + Seconds(1);
+    const std::int64_t revision = Delete(prefix, 150);
+    tracker_.ForgetBefore(now_ - std::chrono::hours(24));
+    const auto found = FindMassDeletions(tracker_.List(), 100, memory_);
+    EXPECT_EQ(!found.empty() && found.back().first_revision == revision, night < 3) << night;
+  }
 }
 
 TEST_F(IncidentsTest, NewKeysAreNoAccidentUnlessARestoreCreatedThem) {

@@ -141,7 +141,15 @@ TEST_F(KeeperTest, TheDestinationKeepsWhatIsCutLocallyUntilTheWindowHasPassed) {
   EXPECT_FALSE(CanRestoreFromDestination(nullptr));
 }
 
-TEST_F(KeeperTest, NothingIsCutUntilTheStateBeforeAMassDeletionIsPinned) {
+TEST_F(KeeperTest, ACutPinsTheBasesThatTheDestinationsWindowNeeds) {
+  ASSERT_EQ(keeper_.CutBefore(second_.id).message(), "");
+  const std::vector<backup::Hold> pins = backup::ReadManifest(files_, catalogue_, first_.id)->holds;
+  ASSERT_EQ(pins.size(), 1U);
+  EXPECT_EQ(pins[0].kind, backup::PinKind::kOffsiteBase);
+  EXPECT_TRUE(pins[0].IsActive(clock_.Now() + kWindow));
+}
+
+TEST_F(KeeperTest, NoCutDropsWhatLeadsToTheStateBeforeAMassDeletion) {
   ASSERT_FALSE(keeper_.ListCuts()->empty());
   etcd::WatchMessage deletion{.cluster_id = kClusterId, .ends_a_revision = true};
   for (int i = 0; i < 500; ++i) {
@@ -153,10 +161,15 @@ TEST_F(KeeperTest, NothingIsCutUntilTheStateBeforeAMassDeletionIsPinned) {
   activity_.Add(deletion, 0, clock_.Now());
   clock_.Advance(std::chrono::minutes(10));
 
-  EXPECT_FALSE(keeper_.CutBefore(second_.id).ok());
-  EXPECT_FALSE(keeper_.CutBefore("").ok());
-  EXPECT_TRUE(Find({.revision = history_.last()}).ok());
-  EXPECT_TRUE(Find(EarlyMoment()).ok());
+  const std::int64_t before_deletion = history_.last();
+  const std::int64_t after_second = second_.revision.value_or(0) + 1;
+  AddBackup(history_, clock_.Now());
+
+  const auto cuts = *keeper_.ListCuts();
+  ASSERT_FALSE(cuts.empty());
+  EXPECT_EQ(keeper_.CutBefore(cuts.back().base).message(), "");
+  EXPECT_TRUE(Find({.revision = after_second}).ok());
+  EXPECT_TRUE(Find({.revision = before_deletion}).ok());
 }
 
 TEST_F(KeeperTest, BackupsRevealAMassDeletionThatTheStoppedArchiveMissed) {

@@ -147,14 +147,15 @@ TEST(Keeping, EachCutLeavesABaseWithAllLaterSegments) {
   backups[1].holds = backups[2].holds = {{.kind = backup::PinKind::kArchiveBase}};
 
   const std::vector<WindowCut> cuts = PlanCuts(backups, archive, {});
-  ASSERT_EQ(cuts.size(), 3U);
+  ASSERT_EQ(cuts.size(), 2U) << "the changes after the newest backup are protected";
   EXPECT_EQ(cuts[0].plan.old_segments.back().last, backups[1].revision);
   EXPECT_EQ(cuts[0].plan.release, std::vector{backups[2].id});
   EXPECT_EQ(cuts[1].plan.old_segments.back().last, backups[0].revision);
   EXPECT_EQ(cuts[1].plan.hold, std::vector{backups[0].id});
-  EXPECT_FALSE(cuts[1].summary.drops_unsaved_changes);
-  EXPECT_TRUE(cuts[2].summary.drops_unsaved_changes);
-  EXPECT_EQ(cuts[2].plan.old_segments.size(), 2U) << "the recorder continues from the newest";
+
+  const std::vector<WindowCut> limited = PlanCuts(backups, archive, {}, {backups[1]});
+  ASSERT_EQ(limited.size(), 1U);
+  EXPECT_EQ(limited[0].plan.old_segments.back().last, backups[1].revision);
 }
 
 TEST(Keeping, TheLastCutReleasesTheBasesOfAStoppedArchive) {

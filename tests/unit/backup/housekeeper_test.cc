@@ -9,7 +9,10 @@
 
 #include "exporter/backup/lineage.h"
 #include "exporter/backup/loss_record.h"
+#include "exporter/backup/scratch_note.h"
 #include "exporter/backup/thinning.h"
+#include "exporter/base/scratch_file.h"
+#include "exporter/base/text.h"
 #include "tests/unit/backup/backups.h"
 #include "tests/unit/support/fake_clock.h"
 #include "tests/unit/support/faulty_files.h"
@@ -36,8 +39,10 @@ struct ScriptedWindow final : ArchiveWindow {
     cuts = std::vector<ArchiveCut>();
     return {};
   }
+  void BorrowRoom(std::uint64_t bytes) override { borrowed_bytes = bytes; }
 
   Result<std::vector<ArchiveCut>> cuts = std::vector<ArchiveCut>();
+  std::uint64_t borrowed_bytes = 0;
   int cuts_made = 0;
 };
 
@@ -85,7 +90,7 @@ class HousekeeperTest : public ::testing::Test {
                         .config = config_,
                         .sources = sources_,
                         .now = clock_.Now(),
-                        .find_live_trouble = [this] { return live_trouble_; },
+                        .expects_quarantine = !member_.alarms.empty(),
                         .poll = Milliseconds(0)});
   }
   Status MakeRoom() { return MakeHousekeeper().MakeRoomForSnapshot(member_); }
@@ -97,20 +102,16 @@ class HousekeeperTest : public ::testing::Test {
     }
     return numbers;
   }
-  void ExpectNothingIsGivenUp() {
-    window_->cuts = std::vector<ArchiveCut>{{.base = ids_[5], .bytes = 10}};
-    LackRoomFor(1);
-    const std::string before = Remaining();
-    EXPECT_EQ(MakeHousekeeper().PreviewSnapshot(member_, {}).code(), Code::kResourceExhausted);
-    EXPECT_EQ(MakeRoom().code(), Code::kFailedPrecondition);
-    EXPECT_FALSE(MakeHousekeeper().KeepHeadroom(true).ok());
-    EXPECT_EQ(Remaining(), before);
-    EXPECT_EQ(window_->cuts_made, 0);
+  void Quarantine(std::size_t n) {
+    Change(n, [](Manifest& backup) {
+      backup.quarantined = "inconsistent";
+      backup.quarantine_cause = QuarantineCause::kHashMismatch;
+    });
   }
-  void ExpectThinningResumes() {
-    const std::size_t before = Remaining().size();
-    EXPECT_EQ(MakeRoom().message(), "");
-    EXPECT_EQ(Remaining().size(), before - 1);
+  // Lets the offloader remove the file, as the real one does.
+  Status Offload(const std::string& id) {
+    offloader_->candidates.ids.erase(id);
+    return files_.Remove(kDirectory / SnapshotName(id));
   }
 
   testing::MemoryFiles disk_;
@@ -124,7 +125,6 @@ class HousekeeperTest : public ::testing::Test {
   ReclaimSources sources_{.offloader = offloader_, .archive = window_};
   etcd::MemberStatus member_;
   std::vector<std::string> ids_;
-  std::string live_trouble_;
   bool has_snapshots_ = false;
 };
 
@@ -151,162 +151,205 @@ TEST_F(HousekeeperTest, APreviewDoesNotPredictARefusalThatUnmeasuredStepsCouldPr
   EXPECT_EQ(Remaining(), "012345");
 }
 
-TEST_F(HousekeeperTest, DuringACorruptAlarmOnlyQuarantinedSnapshotsAreDeleted) {
-  member_.alarms = {{.member_id = 1, .type = etcd::AlarmType::kCorrupt}};
-  live_trouble_ = "corrupt";
-  for (const std::size_t n : {4U, 5U}) {
-    Change(n, [](Manifest& backup) {
-      backup.quarantined = "corrupt";
-      backup.quarantine_cause = QuarantineCause::kCorruptAlarm;
-    });
-  }
-  LackRoomFor(1);
-  EXPECT_TRUE(MakeRoom().ok());
-  EXPECT_EQ(Remaining(), "01235");
-  ExpectNothingIsGivenUp();
-  live_trouble_.clear();
-  ExpectThinningResumes();
-}
-
-TEST_F(HousekeeperTest, AHashMismatchLastsUntilABackupShowsAgreement) {
-  Change(5, [](Manifest& backup) { backup.attestation.votes = {{1, true}, {2, false}}; });
-  clock_.Advance(std::chrono::hours(12));
-  ExpectNothingIsGivenUp();
-  Store(6);
-  Change(6, [](Manifest& backup) { backup.members = {{.id = 1}, {.id = 2}}; });
-  ExpectNothingIsGivenUp();
-  Change(6, [](Manifest& backup) {
-    backup.verification_level = 3;
-    backup.attestation.votes = {{1, true}, {2, true}};
-  });
-  ExpectThinningResumes();
-}
-
-TEST_F(HousekeeperTest, ARestorePausesThinningForADay) {
-  const RestoredCluster restore{
-      .cluster_id = 7, .from = member_.cluster_id, .plan_id = "plan", .at = clock_.Now()};
-  ASSERT_TRUE(AddRestored(disk_, kDirectory, restore).ok());
-  clock_.Advance(std::chrono::hours(23));
-  ExpectNothingIsGivenUp();
-  clock_.Advance(std::chrono::hours(1));
-  ExpectThinningResumes();
-}
-
-TEST_F(HousekeeperTest, MassDeletionsPlansAndAdoptionsPauseThinning) {
-  for (const PinKind kind : {PinKind::kMassDeletion, PinKind::kNearDeletion, PinKind::kAssembled,
-                             PinKind::kRestorePlan, PinKind::kOldHistory}) {
-    SCOPED_TRACE(RulesOf(kind).name);
-    Change(5, [&](Manifest& backup) { backup.holds = {Hold::Of(kind, clock_.Now(), {}, "")}; });
-    ExpectNothingIsGivenUp();
-  }
-  clock_.Advance(std::chrono::days(1));
-  ExpectThinningResumes();
-}
-
-TEST_F(HousekeeperTest, NothingIsThinnedWhileAMassDeletionIsNotPinned) {
-  window_->cuts = Status(Code::kFailedPrecondition, "not pinned yet");
-  LackRoomFor(1);
-  EXPECT_FALSE(MakeRoom().ok());
+TEST_F(HousekeeperTest, ARefusalSaysHowMuchSpaceIsNeeded) {
+  LackRoomFor(5);
+  EXPECT_EQ(MakeRoom().message(), "only " + FormatBytes(4 * kFileBytes) +
+                                      " may be given up, so free at least " +
+                                      FormatBytes(kFileBytes));
   EXPECT_EQ(Remaining(), "012345");
 }
 
-TEST_F(HousekeeperTest, CompressionContinuesDuringDataLossAndCoversQuarantinedSnapshots) {
-  config_.disk.compress = true;
-  Change(1, [](Manifest& backup) { backup.quarantined = "corrupt"; });
-  ASSERT_TRUE(SaveLossRecord(disk_, kDirectory, {.loss = {{.evidence = "wiped"}}}).ok());
-  EXPECT_EQ(MakeHousekeeper().CompressOlderBackups().message(), "");
-  for (const std::size_t n : {0U, 1U}) {
-    EXPECT_EQ(ReadBackup(disk_, kDirectory, ids_[n])->local.form, LocalForm::kCompressed);
-  }
+TEST_F(HousekeeperTest, RoomIsAlsoMadeForTheArchiveUntilTheNextBackup) {
+  LackRoomFor(0);
+  EXPECT_TRUE(MakeRoom().ok());
+  EXPECT_EQ(Remaining(), "012345");
+  config_.archive.emplace();
+  EXPECT_TRUE(MakeRoom().ok());
+  EXPECT_EQ(Remaining(), "02345");
 }
 
-TEST_F(HousekeeperTest, ARefusedOffloadNeverFallsThroughToADeletionOrACut) {
-  offloader_->candidates.ids = {ids_[1]};
-  window_->cuts = std::vector<ArchiveCut>{{.base = ids_[5], .bytes = kFileBytes}};
-  for (const Code code : {Code::kUnavailable, Code::kFailedPrecondition, Code::kDataLoss,
-                          Code::kAborted, Code::kResourceExhausted}) {
-    offloader_->on_offload = [&](const std::string& /*id*/) { return Status(code, "refused"); };
-    LackRoomFor(1);
-    EXPECT_FALSE(MakeRoom().ok());
-    EXPECT_EQ(Remaining(), "012345");
-    EXPECT_EQ(window_->cuts_made, 0);
+TEST_F(HousekeeperTest, BetweenBackupsNothingIsGivenUpAndTheArchiveBorrowsTheRoom) {
+  config_.destinations.emplace_back();
+  window_->cuts = std::vector<ArchiveCut>{{.base = ids_[5], .bytes = 4 * kFileBytes}};
+  LackRoomFor(1);
+  EXPECT_TRUE(MakeHousekeeper().OffloadForHeadroom().ok());
+  MakeHousekeeper().LendRoomToArchive();
+  EXPECT_EQ(Remaining(), "012345");
+  EXPECT_EQ(window_->cuts_made, 0);
+  EXPECT_EQ(window_->borrowed_bytes, 7 * kFileBytes);
+
+  config_.disk.when_full = config::WhenFull::kRefuse;
+  MakeHousekeeper().LendRoomToArchive();
+  EXPECT_EQ(window_->borrowed_bytes, 0U);
+}
+
+TEST_F(HousekeeperTest, DuringACorruptAlarmOnlyQuarantinedSnapshotsAreDeleted) {
+  member_.alarms = {{.member_id = 1, .type = etcd::AlarmType::kCorrupt}};
+  Quarantine(5);
+  LackRoomFor(1);
+  EXPECT_TRUE(MakeRoom().ok());
+  EXPECT_EQ(Remaining(), "01234");
+  LackRoomFor(1);
+  EXPECT_EQ(MakeHousekeeper().PreviewSnapshot(member_, {}).code(), Code::kResourceExhausted);
+  EXPECT_FALSE(MakeRoom().ok());
+  EXPECT_EQ(Remaining(), "01234");
+  member_.alarms.clear();
+  EXPECT_TRUE(MakeRoom().ok());
+  EXPECT_EQ(Remaining(), "0234");
+}
+
+TEST_F(HousekeeperTest, TheSnapshotAfterABadOneOnlyTakesItsPlace) {
+  config_.archive.emplace();
+  Quarantine(5);
+  LackRoomFor(1);
+  MakeHousekeeper().LendRoomToArchive();
+  EXPECT_LT(window_->borrowed_bytes, kFileBytes);
+  EXPECT_TRUE(MakeRoom().ok());
+  EXPECT_EQ(Remaining(), "01234");
+}
+
+TEST_F(HousekeeperTest, TroubleProtectsItsBackupAndPausesNothing) {
+  const RestoredCluster restore{
+      .cluster_id = 7, .from = member_.cluster_id, .plan_id = "plan", .at = clock_.Now()};
+  ASSERT_TRUE(AddRestored(disk_, kDirectory, restore).ok());
+  window_->cuts = Status(Code::kUnknown, "the archive is unreadable");
+  Change(1, [&](Manifest& backup) {
+    for (const PinKind kind : {PinKind::kMassDeletion, PinKind::kRestorePlan}) {
+      backup.holds.push_back(Hold::Of(kind, clock_.Now(), clock_.Now() + Seconds(60), ""));
+    }
+  });
+  LackRoomFor(1);
+  EXPECT_EQ(MakeRoom().message(), "");
+  EXPECT_EQ(Remaining(), "01345");
+}
+
+TEST_F(HousekeeperTest, DuringDataLossNothingExpiresAndLaterBackupsGoFirst) {
+  config_.retention = {.rules = {{.keep_last = 1}}, .keep_verified_min = 2};
+  const diagnosis::DataMark before{.cluster_id = member_.cluster_id,
+                                   .revision = 500,
+                                   .at = clock_.Now() - std::chrono::minutes(210)};
+  ASSERT_TRUE(
+      SaveLossRecord(disk_, kDirectory, {.loss = {{.before = before, .evidence = "wiped"}}}).ok());
+  LackRoomFor(1);
+  EXPECT_EQ(MakeRoom().message(), "");
+  EXPECT_EQ(Remaining(), "01245");
+}
+
+TEST_F(HousekeeperTest, PinnedAndNewestBackupsAreCompressedBeforeHistoryGoes) {
+  config_.disk.compress = true;
+  Quarantine(1);
+  for (const std::size_t n : {2U, 3U}) {
+    Change(n, [&](Manifest& backup) {
+      backup.holds = {Hold::Of(PinKind::kAssembled, clock_.Now(), {}, "")};
+      if (n == 2) backup.holds.push_back(Hold::Of(PinKind::kMassDeletion, clock_.Now(), {}, ""));
+    });
   }
+  const auto plain = [&] {
+    std::string numbers;
+    for (std::size_t n = 0; n < ids_.size(); ++n) {
+      if (disk_.Stat(kDirectory / SnapshotName(ids_[n])).ok()) numbers += std::to_string(n);
+    }
+    return numbers;
+  };
+  std::set<std::string> tried;
+  EXPECT_EQ(MakeHousekeeper().CompressOlderBackups(tried).message(), "");
+  EXPECT_EQ(plain(), "35");
+
+  member_.db_bytes = 4 * kFileBytes;
+  disk_.SetFreeBytes(kEnough + kFileBytes);
+  EXPECT_EQ(MakeRoom().message(), "");
+  EXPECT_EQ(plain(), "");
+  EXPECT_EQ(Remaining(), "012345");
+}
+
+TEST_F(HousekeeperTest, BackupsThatAwaitTheirUploadGoOnlyOnceTheNewestIsTooOld) {
+  config_.objective = std::chrono::hours(3);
+  offloader_->candidates.pending = {ids_.begin(), ids_.end()};
+  LackRoomFor(1);
+  EXPECT_FALSE(MakeRoom().ok());
+  EXPECT_EQ(Remaining(), "012345");
+  clock_.Advance(std::chrono::hours(3));
+  EXPECT_TRUE(MakeRoom().ok());
+  EXPECT_EQ(Remaining(), "02345");
+}
+
+TEST_F(HousekeeperTest, WhileTheDestinationIsDownABackupWithACopyGoesFirst) {
+  offloader_->candidates = {.ids = {ids_[3]}, .copied = {ids_[3]}};
+  Code code = Code::kAborted;
+  offloader_->on_offload = [&](const std::string& /*id*/) { return Status(code, "refused"); };
+  LackRoomFor(1);
+  EXPECT_FALSE(MakeRoom().ok());
+  EXPECT_EQ(Remaining(), "012345") << "our own upload keeps the destination busy";
+  code = Code::kUnavailable;
+  EXPECT_TRUE(MakeRoom().ok());
+  EXPECT_EQ(Remaining(), "01245");
 }
 
 TEST_F(HousekeeperTest, OneBadCopyDoesNotStopOtherOffloads) {
   offloader_->candidates.ids = {ids_[1], ids_[2]};
-  std::string offloaded;
   offloader_->on_offload = [&](const std::string& id) {
-    if (id == ids_[1]) return Status(Code::kDataLoss, "the copy is damaged");
-    offloaded = id;
-    return Status();
+    return id == ids_[1] ? Status(Code::kDataLoss, "the copy is damaged") : Offload(id);
   };
   LackRoomFor(1);
   EXPECT_TRUE(MakeRoom().ok());
-  EXPECT_EQ(offloaded, ids_[2]);
-}
-
-TEST_F(HousekeeperTest, RoomThatIsTakenDuringAnOffloadIsMadeAgainButNotByThinning) {
-  offloader_->on_offload = [&](const std::string& id) {
-    offloader_->candidates.ids.erase(id);
-    constexpr std::uint64_t kWrittenMeanwhile = 10;
-    const bool is_first = id == ids_[1];
-    disk_.SetFreeBytes(*disk_.FreeBytes(kDirectory) + kFileBytes -
-                       (is_first ? kWrittenMeanwhile : 0));
-    return Status();
-  };
-  offloader_->candidates.ids = {ids_[1], ids_[2]};
-  LackRoomFor(1);
-  EXPECT_TRUE(MakeRoom().ok());
-  EXPECT_GE(*disk_.FreeBytes(kDirectory), kEnough);
-
-  offloader_->candidates.ids = {ids_[1]};
-  LackRoomFor(1);
-  EXPECT_TRUE(MakeRoom().ok());
-  EXPECT_EQ(Remaining(), "012345");
-}
-
-TEST_F(HousekeeperTest, ABackupThatIsPinnedAfterPlanningStays) {
-  offloader_->candidates.ids = {ids_[1]};
-  offloader_->on_offload = [&](const std::string& /*id*/) {
-    return Pin(disk_, kDirectory, ids_[2], {.by = "manual"}).status();
-  };
-  LackRoomFor(2);
-  EXPECT_FALSE(MakeRoom().ok());
-  EXPECT_EQ(Remaining(), "012345");
+  EXPECT_EQ(offloader_->candidates.ids, std::set{ids_[1]});
   EXPECT_EQ(Thinning::Load(disk_, kDirectory)->last(), std::nullopt);
 }
 
-TEST_F(HousekeeperTest, ChangesThatNoBackupHasAreDroppedOnlyForANewBackup) {
-  window_->cuts = std::vector<ArchiveCut>{
-      {.base = "", .bytes = 100 * kFileBytes, .drops_unsaved_changes = true}};
-  LackRoomFor(10);
-  EXPECT_TRUE(MakeHousekeeper().KeepHeadroom(false).ok());
-  EXPECT_TRUE(MakeHousekeeper().KeepHeadroom(true).ok());
-  EXPECT_EQ(window_->cuts_made, 0);
+TEST_F(HousekeeperTest, ABackupThatIsPinnedMeanwhileStays) {
+  offloader_->candidates.ids = {ids_[1]};
+  offloader_->on_offload = [&](const std::string& id) {
+    EXPECT_TRUE(Pin(disk_, kDirectory, ids_[2], {.by = "manual"}).ok());
+    return Offload(id);
+  };
+  LackRoomFor(2);
   EXPECT_TRUE(MakeRoom().ok());
-  EXPECT_EQ(window_->cuts_made, 1);
+  EXPECT_NE(Remaining().find("245"), std::string::npos) << Remaining();
 }
 
-TEST_F(HousekeeperTest, TheFileThatARestoreIsAssemblingDoesNotShortenTheArchive) {
-  window_->cuts = std::vector<ArchiveCut>{{.base = ids_[5], .bytes = 100 * kFileBytes}};
-  const Files::Path partial = kDirectory / (IdOfBackup(1) + ".db.partial");
-  ASSERT_TRUE(WriteSynced(disk_, partial, std::string(3 * kFileBytes, 'x')).ok());
-  LackRoomFor(1);
-  EXPECT_TRUE(MakeHousekeeper().KeepHeadroom(false).ok());
-  EXPECT_EQ(window_->cuts_made, 0);
+TEST_F(HousekeeperTest, OurOwnTemporaryFilesCostNoHistoryUntilTheNewestBackupIsTooOld) {
+  const auto expect_refusal = [&] {
+    LackRoomFor(1);
+    EXPECT_FALSE(MakeRoom().ok());
+    EXPECT_EQ(Remaining(), "012345");
+  };
+  for (const Files::Path name : {"spool/far/package", "scratch/drill/db", "x.db.partial"}) {
+    ASSERT_TRUE(disk_.MakeDirectories((kDirectory / name).parent_path()).ok());
+    ASSERT_TRUE(WriteSynced(disk_, kDirectory / name, std::string(kFileBytes, 'x')).ok());
+    expect_refusal();
+    ASSERT_TRUE(disk_.Remove(kDirectory / name).ok());
+  }
+  ASSERT_TRUE(disk_.MakeDirectories(ScratchDirectory()).ok());
+  const auto reader = NoteScratchFiles(disk_, kDirectory, kFileBytes);
+  expect_refusal();
+  clock_.Advance(std::chrono::days(1));
+  EXPECT_TRUE(MakeRoom().ok());
+  EXPECT_EQ(Remaining().size(), 5U);
 }
 
-TEST_F(HousekeeperTest, WhereDeletingFreesNothingOnlyOneBackupIsLost) {
+TEST_F(HousekeeperTest, WhereDeletingFreesNothingOnlyOneBackupADayIsLost) {
   has_snapshots_ = true;
   LackRoomFor(2);
   for (int attempt = 0; attempt < 3; ++attempt) EXPECT_FALSE(MakeRoom().ok());
   EXPECT_EQ(Remaining(), "02345");
 
-  // The file system's snapshots have expired.
+  // It was another program's writes that hid the freed space.
   has_snapshots_ = false;
-  LackRoomFor(1);
-  ExpectThinningResumes();
+  disk_.SetFreeBytes(kEnough - 2 * kFileBytes);
+  EXPECT_FALSE(MakeRoom().ok());
+  clock_.Advance(std::chrono::days(1));
+  EXPECT_TRUE(MakeRoom().ok());
+  EXPECT_EQ(Remaining().size(), 3U);
+}
+
+TEST_F(HousekeeperTest, EvenATinyCutShowsThatDeletingFreesNothing) {
+  has_snapshots_ = true;
+  disk_.SetFreeBytes(kEnough - 100);
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    window_->cuts = std::vector<ArchiveCut>{{.base = ids_[5], .bytes = 100}};
+    EXPECT_FALSE(MakeRoom().ok());
+  }
+  EXPECT_EQ(window_->cuts_made, 1);
 }
 
 }  // namespace

@@ -26,18 +26,19 @@ class ReclaimPlanTest : public ::testing::Test {
   void PinBy(char id, PinKind kind) {
     Backup(id).holds.push_back({.kind = kind, .since = kNow, .until = kNow + Seconds(60)});
   }
-  std::string Plan(std::uint64_t bytes) const {
-    constexpr std::array kVerbs = {"expire ", "offload ", "discard ", "cut ", "delete "};
+  std::string Plan(std::uint64_t needed, std::uint64_t wanted = 0) const {
+    constexpr std::array kVerbs = {"expire ", "offload ", "discard ", "cut ", "delete ", "lose "};
     std::string text;
-    for (const ReclaimStep& step : PlanReclaim(backups_, options_, bytes)) {
+    for (const ReclaimStep& step :
+         ChooseSteps(ListSteps(backups_, options_, limit_), needed, std::max(needed, wanted))) {
       text += kVerbs.at(static_cast<std::size_t>(step.kind)) + step.id + "; ";
     }
     return text;
   }
 
   std::vector<Brief> backups_;
-  ReclaimOptions options_{
-      .may_delete_quarantined = true, .may_delete = true, .keep_verified_min = 2, .now = kNow};
+  ReclaimOptions options_{.keep_verified_min = 2, .now = kNow};
+  ReclaimStep::Kind limit_ = ReclaimStep::Kind::kDelete;
 };
 
 TEST_F(ReclaimPlanTest, GivesUpTheLeastValuableFirstAndNothingInVain) {
@@ -49,18 +50,30 @@ TEST_F(ReclaimPlanTest, GivesUpTheLeastValuableFirstAndNothingInVain) {
   EXPECT_EQ(Plan(101), "expire e; offload c; ");
   EXPECT_EQ(Plan(550), "expire e; offload c; cut f; offload d; delete b; delete a; ");
   EXPECT_EQ(Plan(551), "");
-  options_.may_delete = false;
-  EXPECT_EQ(Plan(351), "");
+  limit_ = ReclaimStep::Kind::kOffload;
+  EXPECT_EQ(Plan(201), "");
+}
+
+TEST_F(ReclaimPlanTest, TheArchiveGetsAsMuchRoomAsPossibleIfTheSnapshotFits) {
+  EXPECT_EQ(Plan(0, 150), "delete b; delete c; ");
+  EXPECT_EQ(Plan(600, 900), Plan(600));
+  EXPECT_EQ(Plan(601, 900), "");
 }
 
 TEST_F(ReclaimPlanTest, SparesPinsAndTheLastBackupOfEachHistory) {
   Backup('a').cluster_id = 7;
   Backup('b').revision = 1'000;
-  PinBy('c', PinKind::kOperator);
+  PinBy('c', PinKind::kCorruption);
   PinBy('d', PinKind::kMassDeletion);
   Backup('e').holds.push_back({.kind = PinKind::kAlert});
   EXPECT_EQ(Plan(100), "delete f; ");
   EXPECT_EQ(Plan(101), "");
+}
+
+TEST_F(ReclaimPlanTest, BackupsSinceALossGoFirstAndTheLastOneBeforeItStays) {
+  options_.loss_after = Backup('d').created + Seconds(1);
+  EXPECT_EQ(Plan(500), "delete e; delete f; delete b; delete c; delete a; ");
+  EXPECT_EQ(Plan(501), "");
 }
 
 TEST_F(ReclaimPlanTest, BackupsFromTheFutureDoNotDisplaceTheNewest) {
@@ -69,10 +82,13 @@ TEST_F(ReclaimPlanTest, BackupsFromTheFutureDoNotDisplaceTheNewest) {
   EXPECT_EQ(Plan(401), "");
 }
 
-TEST_F(ReclaimPlanTest, ChangesThatNoBackupHasAreTheLastResort) {
-  options_.cuts = {{.base = "", .bytes = 5'000, .drops_unsaved_changes = true}};
-  EXPECT_EQ(Plan(100), "delete b; ");
-  EXPECT_EQ(Plan(601), "cut ; ");
+TEST_F(ReclaimPlanTest, TheArchiveIsNotCutIfABackupHasToGoAnyway) {
+  for (const char id : {'d', 'e'}) PinBy(id, PinKind::kArchiveBase);
+  options_.cuts = {{.base = "e", .bytes = 2, .released = {"d"}},
+                   {.base = "h", .bytes = 2, .released = {"e"}}};
+  EXPECT_EQ(Plan(2), "cut e; ");
+  EXPECT_EQ(Plan(200), "delete b; delete c; ");
+  EXPECT_EQ(Plan(300), "cut e; delete b; delete c; delete d; ");
 }
 
 TEST_F(ReclaimPlanTest, QuarantinedSnapshotsAndNearDuplicatesGoFirst) {
@@ -80,14 +96,28 @@ TEST_F(ReclaimPlanTest, QuarantinedSnapshotsAndNearDuplicatesGoFirst) {
   PinBy('g', PinKind::kAlert);
   Backup('c').created = Backup('d').created - std::chrono::minutes(1);
   options_.cuts = {{.base = "e", .bytes = 100}};
-  EXPECT_EQ(Plan(600), "discard f; discard g; delete c; cut e; delete b; delete a; ");
-  EXPECT_EQ(Plan(601), "") << "the newest quarantined snapshot is evidence";
+  EXPECT_EQ(Plan(700), "discard f; discard g; discard h; delete c; cut e; delete b; delete a; ");
 }
 
-TEST_F(ReclaimPlanTest, BackupsThatAwaitTheirUploadAreNotThinned) {
+TEST_F(ReclaimPlanTest, WhatExistsNowhereElseGoesLastAndOnlyForTheSnapshotItself) {
+  options_.offload.copied = {"e"};
   options_.offload.pending = {"a", "b", "d", "f"};
-  EXPECT_EQ(Plan(200), "delete c; delete e; ");
+  EXPECT_EQ(Plan(200), "delete e; delete c; ");
   EXPECT_EQ(Plan(201), "");
+  limit_ = ReclaimStep::Kind::kDeletePending;
+  EXPECT_EQ(Plan(200, 900), "delete e; delete c; ");
+  EXPECT_EQ(Plan(201, 900), "delete e; delete c; lose b; ");
+}
+
+TEST_F(ReclaimPlanTest, ABaseOfTheDestinationsWindowIsOffloadedButNeverDeleted) {
+  for (const char id : {'a', 'b', 'c', 'd'}) PinBy(id, PinKind::kOperator);
+  PinBy('e', PinKind::kOffsiteBase);
+  PinBy('f', PinKind::kArchiveBase);
+  options_.cuts = {{.base = "h", .released = {"f"}, .pins_offsite_bases = true}};
+  options_.offload.copied = {"e", "f"};
+  EXPECT_EQ(Plan(1), "");
+  options_.offload.ids = {"e", "f"};
+  EXPECT_EQ(Plan(200), "offload e; cut h; offload f; ");
 }
 
 TEST_F(ReclaimPlanTest, RequestedBackupsGoBeforeScheduledOnes) {
@@ -103,8 +133,8 @@ TEST_F(ReclaimPlanTest, TheSpreadIsOffloadedOnlyToADestinationThatKeepsItsCopies
   options_.offload.ids = {"a", "b", "c", "d", "e", "f"};
   EXPECT_EQ(Plan(600), "offload a; offload b; offload e; offload c; offload d; offload f; ");
   options_.offload.has_lost_copies = true;
-  EXPECT_EQ(Plan(300), "offload a; offload b; offload e; ");
-  EXPECT_EQ(Plan(301), "");
+  EXPECT_EQ(Plan(400), "offload a; offload b; offload e; offload d; ");
+  EXPECT_EQ(Plan(401), "");
 }
 
 // A disk with room for a few backups, for two months.
@@ -122,8 +152,9 @@ TEST(ReclaimPlanProperty, TheSpreadMovesWithTime) {
                                        .size_bytes = 1,
                                        .verification_level = 2});
       if (backups.size() <= room) continue;
-      const auto plan =
-          PlanReclaim(backups, {.may_delete = true, .keep_verified_min = 2, .now = now}, 1);
+      const auto plan = ChooseSteps(
+          ListSteps(backups, {.keep_verified_min = 2, .now = now}, ReclaimStep::Kind::kDelete), 1,
+          1);
       ASSERT_EQ(plan.size(), 1U);
       std::erase_if(backups, [&](const Brief& each) { return each.id == plan[0].id; });
       for (const int days : {1, 7}) {

@@ -91,17 +91,21 @@ TEST_F(DiskBudgetTest, OnlyThinDeletesForSpaceAndRecordsIt) {
   EXPECT_EQ(Thinning::Load(disk_, kDirectory)->backup_deleted, clock_.Now());
 }
 
-TEST_F(DiskBudgetTest, ABackupThatDoesNotFitDuringTroubleSaysWhy) {
+TEST_F(DiskBudgetTest, ACorruptAlarmPinsTheLastGoodBackupAndDisplacesNone) {
   settings_.config.disk.when_full = config::WhenFull::kThin;
   Start();
-  for (int i = 0; i < 4; ++i) Schedule();
+  std::string last;
+  for (int i = 0; i < 4; ++i) last = Schedule();
   etcd::ClusterView corrupt = testing::MakeView();
-  corrupt.endpoints.back().status.value->alarms = {{1, etcd::AlarmType::kCorrupt}};
+  for (etcd::EndpointView& endpoint : corrupt.endpoints) {
+    endpoint.status.value->alarms = {{1, etcd::AlarmType::kCorrupt}};
+  }
   cluster_.SetView(corrupt);
   disk_.SetFreeBytes(kEnough - 1);
   const Job job = RunJobOf({});
   EXPECT_EQ(job.stage, "write");
-  EXPECT_NE(job.error.find("CORRUPT"), std::string::npos) << job.error;
+  EXPECT_NE(job.error.find("quarantined"), std::string::npos) << job.error;
+  EXPECT_EQ(ReadManifest(disk_, kDirectory, last)->holds.at(0).kind, PinKind::kCorruption);
   EXPECT_EQ(Backups(), 4U);
 }
 
@@ -118,10 +122,11 @@ TEST_F(DiskBudgetTest, QuarantinedSnapshotsAreCompressedAlthoughTheirJobsFail) {
             LocalForm::kCompressed);
 }
 
-TEST_F(DiskBudgetTest, AWipeThatIsNotOnRecordYetDeletesNothing) {
-  settings_.config.disk.when_full = config::WhenFull::kThin;
+TEST_F(DiskBudgetTest, AWipeThatIsNotOnRecordYetLetsNothingExpire) {
   Start();
   for (int i = 0; i < 4; ++i) Schedule();
+  settings_.config.retention = {.rules = {{.keep_last = 1}}};
+  Restart();
   etcd::ClusterView wiped = testing::MakeView();
   for (etcd::EndpointView& endpoint : wiped.endpoints) endpoint.status.value->revision = 1;
   cluster_.SetView(wiped);

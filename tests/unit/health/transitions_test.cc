@@ -12,7 +12,6 @@
 #include "exporter/backup/changes.h"
 #include "exporter/backup/reliance.h"
 #include "exporter/backup/revision_marks.h"
-#include "exporter/backup/trouble.h"
 #include "exporter/diagnosis/diagnose.h"
 #include "exporter/health/data_watch.h"
 #include "tests/unit/backup/backups.h"
@@ -106,10 +105,6 @@ class WatchedDirectory {
     return last;
   }
   bool IsRetentionPaused() { return !backup::CheckRetentionMayDelete(files_, path_).ok(); }
-  bool IsThinningPaused() {
-    return !backup::FindRecordedTrouble({}, *backup::Lineage::Load(files_, path_), clock_.Now())
-                .empty();
-  }
   warden::testing::FakeClock& clock() { return clock_; }
 
  private:
@@ -314,19 +309,6 @@ TEST_F(TransitionsTest, AnAdoptionWithAClockThatIsAheadExcusesNoLaterLoss) {
   directory_.clock().Advance(std::chrono::days(3));
   EXPECT_FALSE(directory_.StatusReportsLoss({kOld.id, 50}));
   EXPECT_TRUE(directory_.StatusReportsLoss({kOld.id, 40}));
-}
-
-TEST_F(TransitionsTest, ALateRestoreAndItsUndoPauseThinning) {
-  directory_.TakeBackup(kOld);
-  directory_.RecordPlan(kOld.id, kNew);
-  directory_.clock().Advance(std::chrono::days(3));
-  EXPECT_FALSE(directory_.IsThinningPaused());
-  directory_.TakeBackup(kNew);
-  EXPECT_TRUE(directory_.IsThinningPaused());
-  directory_.clock().Advance(std::chrono::days(3));
-  EXPECT_FALSE(directory_.IsThinningPaused());
-  directory_.RecordUndo(kNew.id);
-  EXPECT_TRUE(directory_.IsThinningPaused());
 }
 
 TEST_F(TransitionsTest, AnAdoptionPinsTheLastBackupBeforeEachLoss) {

@@ -101,6 +101,7 @@ TEST_F(OffloadTest, ACopyForALostKeyIsUploadedAgainFirst) {
   use_new_key("current");
 
   EXPECT_TRUE(Offloader()->ListCandidates()->ids.contains(backup.id));
+  EXPECT_FALSE(Offloader()->ListCandidates()->copied.contains(backup.id));
   ASSERT_EQ(Offloader()->Offload(backup.id, {}).message(), "");
   ASSERT_TRUE(Copy().ok());
   ASSERT_FALSE(std::filesystem::exists(source_.directory / backup.file));
@@ -110,7 +111,7 @@ TEST_F(OffloadTest, ACopyForALostKeyIsUploadedAgainFirst) {
 
 TEST_F(OffloadTest, ABackupThatAwaitsItsUploadIsNotLeftToThinning) {
   const backup::Manifest backup = Store(3);
-  EXPECT_TRUE(Offloader()->ListCandidates()->ids.contains(backup.id));
+  EXPECT_TRUE(Offloader()->ListCandidates()->pending.contains(backup.id));
   EXPECT_EQ(Offloader()->Offload(backup.id, {}).code(), Code::kFailedPrecondition);
   EXPECT_TRUE(IsIntact(source_, backup, posix_, Patience()));
 }
@@ -124,6 +125,38 @@ TEST_F(OffloadTest, PendingUploadsAreListedAlsoForADestinationThatTakesNoOffload
   EXPECT_EQ(Offloader()->ListCandidates()->pending, pending);
   ASSERT_TRUE(Copy().ok());
   EXPECT_TRUE(Offloader()->ListCandidates()->pending.empty());
+}
+
+TEST_F(OffloadTest, BelowTheFloorAnUploadIsStreamedSoThatAnOffloadCanFollow) {
+  source_.min_free = config::MinFree{.percent = 100};
+  ASSERT_EQ(testing::Run({"age-keygen", "-o", dir_ / "key"}).exit_code, 0);
+  const std::string recipient = testing::Run({"age-keygen", "-y", dir_ / "key"}).output;
+  destination_.age_recipients = {std::string(Trim(recipient))};
+  destination_.rclone_config = dir_.Write("rclone.conf", "[disk]\ntype = local\n");
+  int number = 2;
+  for (const std::string prefix : {"", "disk:"}) {
+    destination_.name = "streamed" + std::to_string(++number);
+    destination_.remote = prefix + (dir_ / destination_.name).string();
+    const backup::Manifest backup = Store(number);
+    files_.FailWhere([&](auto /*operation*/, const Files::Path& path) {
+      EXPECT_FALSE(path.native().ends_with(".age") && posix_.Stat(path).ok() &&
+                   path.native().find("/spool/") != std::string::npos);
+      return false;
+    });
+    ASSERT_EQ(Copy().message(), "");
+    ASSERT_EQ(Offloader()->Offload(backup.id, {}).message(), "");
+    files_.FailNever();
+    EXPECT_EQ(Fetch(backup.id, {.identity_file = dir_ / "key"}).status().message(), "");
+    EXPECT_TRUE(IsIntact(source_, backup, posix_, Patience()));
+  }
+}
+
+TEST_F(OffloadTest, ADamagedBackupIsNotStreamed) {
+  source_.min_free = config::MinFree{.percent = 100};
+  const backup::Manifest backup = Store(3);
+  FlipByte(source_.directory / backup.file);
+  EXPECT_EQ(Copy().code(), Code::kDataLoss);
+  EXPECT_FALSE(std::filesystem::exists(dir_ / "far" / (backup.file + ".zst")));
 }
 
 TEST_F(OffloadTest, ReportsADestinationThatHasLostACopy) {
