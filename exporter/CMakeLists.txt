@@ -197,7 +197,7 @@ warden_module(backup
           prune.cc quarantine.cc queue.cc render.cc resources.cc restore_record.cc transitions.cc reliance.cc
           retention.cc revision_marks.cc save.cc schedule.cc schedule_store.cc summary.cc summary_cache.cc
           compress.cc inconsistent_members.cc legacy_text.cc local_forms.cc reclaimer.cc spread.cc timeline.cc
-          trouble.cc worker.cc erase.cc last_writes.cc locations.cc)
+          worker.cc erase.cc last_writes.cc locations.cc scratch_note.cc)
 
 warden_module(offsite
   LAYER stores
@@ -210,7 +210,7 @@ warden_module(offsite
           unpacked.cc rclone_process.cc round_trip.cc stall_guard.cc storage_variables.cc url.cc zstd.cc
           file_versions.cc files_collection.cc
           host_exchange.cc hosts.cc sharing.cc azure_variables.cc copy_deletion.cc old_history.cc copy_pins.cc
-          stranded.cc local_remote.cc
+          stranded.cc local_remote.cc pipe.cc
   LIBRARIES PkgConfig::ZSTD ZLIB::ZLIB)
 
 warden_module(host_files
