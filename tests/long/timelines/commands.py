@@ -22,8 +22,10 @@ from long.timelines.witness import PREFIX, State, Witness, select_story_keys
 
 READERS = ("snapshot get", "snapshot keys", "snapshot status")
 WRITERS = ("keys restore", "restore plan", "recover")
-# The only wording that the judge relies on: flags in backticks, followed by their description.
-CHOICE = re.compile(r"`(--(?:from|at-time|at-revision) [^`]+)` \(([^`]*?revision (\d+)[^`]*?)\)")
+# The only wording that the judge relies on. A choice is some arguments in backticks, followed by
+# their description. Commands also mention other timelines when they are in no doubt.
+DOUBT = "choose a recovery source"
+CHOICE = re.compile(r"`((?:--from |--at-|\d{8}T)[^`]+)` \(([^`]*?revision (\d+)[^`]*?)\)")
 
 
 @dataclass(frozen=True)
@@ -42,7 +44,8 @@ class Selector:
 
     def amend(self, flags: str) -> "Selector":
         """Adds a printed choice to this selector, as a user would to the command line."""
-        words = shlex.split(flags)
+        # A command that takes its source as an argument leaves out --from.
+        words = shlex.split(flags if flags.startswith("--") else f"--from {flags}")
         values = dict(zip(words[::2], words[1::2], strict=True))
         is_explicit = "--from" in values
         source = values.pop("--from", self.source)
@@ -69,6 +72,10 @@ class Answer:
     # the command has refused, or has produced data that nobody wrote.
     states: set[State] = field(default_factory=set)
     unfit_files: list[str] | None = None  # None unless the command has rebuilt a kubeadm node
+
+    @property
+    def is_in_doubt(self) -> bool:
+        return DOUBT in " ".join(self.result.err.split())
 
     @property
     def is_refusal(self) -> bool:

@@ -130,9 +130,9 @@ class Judge:
         if self._is_harmless or selector.source != "latest":
             refusals = [each for each in self._drop_excused(view, answers) if each.is_refusal]
             self._check(Claim.AVAILABLE, not refusals, _describe_refusals(refusals))
-        if not selector.is_latest and not any(each.choices for each in answers):
+        if not selector.is_latest and not any(each.is_in_doubt for each in answers):
             self._judge_extraction(view, selector, states)
-        self._judge_choices(view, question, answers[-1].choices)
+        self._judge_choices(view, question, answers[-1] if answers[-1].choices else answers[0])
         return answers
 
     def _judge_state(self, answer: Answer, question: Question) -> None:
@@ -181,7 +181,7 @@ class Judge:
         return [
             each
             for each in answers
-            if each.choices
+            if each.is_in_doubt
             or not each.is_refusal
             or each.command not in ("restore plan", "recover")
         ]
@@ -198,8 +198,8 @@ class Judge:
 
         # Either all commands are in doubt, between the same choices, and those that write refuse.
         # Or none is, and then they all succeed or all fail.
-        if any(each.choices for each in answers):
-            is_same = len({frozenset(each.choices) for each in answers}) == 1
+        if any(each.is_in_doubt for each in answers):
+            is_same = len({(each.is_in_doubt, frozenset(each.choices)) for each in answers}) == 1
             holds = is_same and all(it.is_refusal for it in answers if it.command in WRITERS)
             offers = (f"{it} and offers {[str(c.selector) for c in it.choices]}" for it in answers)
             self._check(Claim.SAME_REFUSAL, holds, "; ".join(offers))
@@ -208,8 +208,9 @@ class Judge:
             self._check(Claim.SAME_REFUSAL, holds, _describe_refusals(answers))
         return states
 
-    def _judge_choices(self, view: Viewpoint, question: Question, choices: list[Choice]) -> None:
-        is_latest = question.selector.is_latest
+    def _judge_choices(self, view: Viewpoint, question: Question, offer: Answer) -> None:
+        choices = offer.choices
+        is_latest = question.selector.is_latest and offer.is_in_doubt
         # Recoveries are expensive, so only one choice gets one.
         can_recover = choices and is_latest and isinstance(view, NewHosts)
         recovered = self._random.choice(choices) if can_recover else None
@@ -234,15 +235,21 @@ class Judge:
             self._check(Claim.CHOICE_PRODUCTION, wanted in restored, evidence)
 
     def _judge_choice(self, choice: Choice, question: Question, answers: list[Answer]) -> None:
-        described = [span for span in question.spans if span.revision == choice.revision]
+        def is_described(state: State, span: Span) -> bool:
+            if not choice.selector.target or choice.selector.target != question.selector.target:
+                return state is span.state
+            # The choice keeps the time or revision that was asked for, and describes the end of
+            # the timeline on which it looks for that.
+            return state.precedes(span.state) and any(it.state is state for it in question.spans)
+
+        hosts = set()
         for answer in answers:
-            holds = answer.states & {span.state for span in described}
-            evidence = _describe_refusals([answer])
-            self._check(Claim.CHOICE_STATE, holds and answer.states == answers[0].states, evidence)
+            spans = self._witness.at_revision(choice.revision)
+            described = [it for it in spans if any(is_described(st, it) for st in answer.states)]
+            holds = described and answer.states == answers[0].states
+            self._check(Claim.CHOICE_STATE, holds, _describe_refusals([answer]))
             self._judge_files(answer)
-        hosts = {
-            host for span in described if span.state in answers[-1].states for host in span.hosts
-        }
+            hosts = {host for span in described for host in span.hosts}
         if hosts:
             named = hosts & set(re.findall(r"[\w-]+", choice.description))
             self._check(Claim.CHOICE_HOST, named, f"{answers[-1]}, which is from {hosts}")

@@ -252,7 +252,7 @@ class Story:
         self._await_files(self.production)
 
     def _restore_and_undo(self) -> None:
-        keys, before_wipe = self.production.keys, self._before_wipe
+        keys = self.production.keys
         self._restore()
         self._work()
         self.production.span.end = self.world.now()
@@ -260,7 +260,6 @@ class Story:
             self.production.keys = keys
             self._write_files(self.production)
         self.production.host.must("recover", "--undo", "--yes")
-        self._before_wipe = before_wipe
         self._observe(self.production)
         self._await_files(self.production)
         for replica in self.production.replicas:
