@@ -237,7 +237,7 @@ warden_module(archive
 
 warden_module(recovery_point
   LAYER stores
-  USES archive backup base config etcd metrics mvcc offsite snapshot
+  USES archive backup base config diagnosis etcd metrics mvcc offsite snapshot
   SOURCES archive_report.cc archived.cc leaders.cc locate_archived.cc lookup.cc other_clusters.cc
           recovery_point.cc snapshot_directory.cc snapshot_file.cc target.cc verify.cc
           verify_destination.cc backup_index.cc copies.cc search.cc backup_deletion.cc remnants.cc resolve.cc
@@ -304,8 +304,8 @@ warden_module(recover
 
 warden_module(health
   LAYER findings
-  USES archive backup base collector config diagnosis disk drill etcd host_files kubernetes machine metrics mvcc offsite snapshot
-       upkeep
+  USES archive backup base collector config diagnosis disk drill etcd host_files kubernetes machine metrics mvcc offsite
+       recovery_point snapshot upkeep
   SOURCES assess.cc assess_backups.cc backup_sample.cc checkup.cc cluster.cc data_watch.cc disk_reader.cc facts.cc
           backup_problems.cc incident_store.cc key_record.cc overview.cc recoverability.cc recovery_checks.cc
           recovery_report.cc)
@@ -369,7 +369,8 @@ target_sources(warden_manual PRIVATE ${manual_source})
 
 warden_module(doctor
   LAYER faces
-  USES archive backup base config datadir diagnosis disk drill etcd health host_files http machine manual offsite snapshot upkeep workload
+  USES archive backup base config datadir diagnosis disk drill etcd health host_files http machine manual metrics offsite
+       recovery_point snapshot upkeep workload
   SOURCES allowed_fields.cc allowed_logs.cc bundle.cc tarball.cc
           data_disk.cc disk_budget.cc disk_floor.cc recovery_key.cc abandoned_backups.cc
           access.cc backups.cc certificates.cc cluster.cc credentials.cc daemon.cc examine.cc installed_service.cc
@@ -379,7 +380,8 @@ warden_module(doctor
 
 warden_module(setup
   LAYER faces
-  USES backup base config datadir doctor drill etcd host_files kubernetes machine manual offsite recover workload
+  USES backup base config datadir doctor drill etcd health host_files kubernetes machine manual offsite recover
+       recovery_point workload
   SOURCES alert_rules.cc chart_files.cc earlier_chart.cc node_tools.cc rule_overrides.cc template_check.cc
           choose_target.cc config_text.cc copies_plan.cc credential_watcher.cc destination.cc discovery.cc
           init_cluster.cc installation.cc installation_plan.cc key_file.cc rclone_settings.cc service_plan.cc

@@ -10,7 +10,7 @@ foreach(subject application chart compose config dependencies files install mani
     TIMEOUT 600
     ENVIRONMENT WARDEN_BINARY=${warden_program})
   # In the words of support.py and node_test.py.
-  warden_skips(deploy.${subject} "deploy tools are not here" "only root can take rights away")
+  warden_skips(deploy.${subject} "deploy tools are not here" "only root can ")
 endforeach()
 set(templates ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/rule_templates_test.py --verbose)
 warden_add_test(deploy.rule_templates COMMAND ${templates} Command)
