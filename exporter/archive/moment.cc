@@ -78,9 +78,9 @@ Result<FoundMoment> ReplayFromAny(const MomentSources& sources, const Era& era, 
   return failure;
 }
 
-// A later backup can have the revision in the history of its keys. `only` may be null.
+// A later backup can have the revision in the history of its keys.
 Result<FoundMoment> FindWithinBackup(const MomentSources& sources, const Era& era,
-                                     std::int64_t revision, const backup::Brief* only) {
+                                     std::int64_t revision) {
   std::vector<const backup::Brief*> backups;
   backups.reserve(sources.backups.size());
   for (const backup::Brief& each : sources.backups) backups.push_back(&each);
@@ -88,7 +88,6 @@ Result<FoundMoment> FindWithinBackup(const MomentSources& sources, const Era& er
   std::ranges::stable_sort(backups, std::greater(),
                            [](const auto* each) { return CanBeBase(*each); });
   for (const backup::Brief* backup : backups) {
-    if (only != nullptr && backup != only) continue;
     if (!IsOriginalBackup(*backup) || *backup->revision <= revision) continue;
     const auto compacted = backup->compact_revision;
     if (!compacted || *compacted > revision || sources.archive.EraOf(*backup) != era) continue;
@@ -105,13 +104,9 @@ Result<FoundMoment> FindWithinBackup(const MomentSources& sources, const Era& er
 
 Result<FoundMoment> FindInEra(const MomentSources& sources, const Era& era, std::int64_t revision,
                               const backup::Brief* named) {
-  if (named != nullptr) {
-    Result<FoundMoment> own = FindWithinBackup(sources, era, revision, named);
-    if (own.status().code() != Code::kNotFound) return own;
-  }
   Result<FoundMoment> found = ReplayFromAny(sources, era, revision, revision, named);
   if (found.ok() || !IsFaultOfFile(found.error())) return found;
-  Result<FoundMoment> within = FindWithinBackup(sources, era, revision, nullptr);
+  Result<FoundMoment> within = FindWithinBackup(sources, era, revision);
   return within.status().code() == Code::kNotFound ? found : within;
 }
 

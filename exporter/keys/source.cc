@@ -54,6 +54,7 @@ std::vector<std::string> ListSourceArguments(const OpenedSource& opened,
     words = {"--incident", opened.state.deleted->incident.id};
   } else if (target.revision) {
     words = {"--at-revision", std::to_string(*target.revision)};
+    if (const auto& timeline = opened.state.request.timeline) from = timeline->backup_id;
   } else if (const auto moment = target.Parse(); moment.ok() && moment->time) {
     words = {"--at-time", FormatTime(*moment->time)};
   } else if (from == "latest" && !opened.point.location.assembled) {

@@ -222,6 +222,9 @@ TEST_F(TimelinesTest, ARevertedHostNeedsAChoiceForADay) {
   Serve("other", hours(25), reverted, 8);
   EXPECT_EQ(Read("new", Restore({.source = "latest"}), reverted), ValuesOf(reverted));
   EXPECT_TRUE(LatestForHost("other").doubt.ok());
+  const RecoveryTarget earlier{.time = FormatTime(start_ + Seconds(3608))};
+  EXPECT_NE(OpenOn("new", {.source = "latest", .target = earlier})->location.assembled, nullptr)
+      << "`snapshot status` cannot describe a state in the history of a later backup";
   EXPECT_TRUE(LatestForHost("other").is_own);
   EXPECT_FALSE(LatestForHost("prod").is_own);
 }
