@@ -6,10 +6,12 @@
 
 #include "exporter/base/host.h"
 #include "exporter/base/record_store.h"
+#include "exporter/base/text.h"
 #include "exporter/datadir/data_directory.h"
 #include "exporter/host_files/kubelet.h"
 #include "exporter/host_files/pods.h"
 #include "exporter/machine/installed.h"
+#include "exporter/machine/peer_checks.h"
 
 namespace warden::host_files {
 namespace {
@@ -106,8 +108,11 @@ void FindMissingManifests(Files& files, const std::vector<machine::StaticPod>& c
   selection.has_api_server = api_server != containers.end();
   const std::string* servers =
       selection.has_api_server ? api_server->Flag("etcd-servers") : nullptr;
+  const auto is_loopback = [](std::string_view url) {
+    return machine::IsLoopbackUrl(std::string(url));
+  };
   const bool uses_external_etcd =
-      servers != nullptr && servers->find("//127.0.0.1:") == std::string::npos;
+      servers != nullptr && std::ranges::none_of(Split(*servers, ','), is_loopback);
   if (exists("pki/etcd/peer.key") && !has_etcd_service && !uses_external_etcd)
     expected.insert(expected.begin(), "etcd");
 

@@ -149,6 +149,10 @@ TEST_F(DiscoverTest, NoticesEachOfKubeadmsManifestsThatIsMissing) {
   EXPECT_EQ(Run().missing_manifests, Texts());
 
   ASSERT_TRUE(files_.Remove(Files::Path(kManifestDirectory) / "etcd.yaml").ok());
+  for (const char* host : {"127.0.0.1", "[::1]", "localhost"}) {
+    WritePod("kube-apiserver", fmt::format("'--etcd-servers=https://{}:2379'", host), {});
+    EXPECT_EQ(Run().missing_manifests.size(), 1) << host;
+  }
   WritePod("kube-apiserver", "--etcd-servers=https://etcd.example.com:2379", {});
   EXPECT_EQ(Run().missing_manifests, Texts());
 }
