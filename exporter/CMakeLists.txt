@@ -299,7 +299,7 @@ warden_module(recover
           member_data.cc member_steps.cc planning.cc restore_progress.cc proposal.cc readiness.cc recovery.cc
           dry_run.cc repair.cc request.cc later_writes.cc salvage.cc salvage_notes.cc salvage_result.cc salvager.cc
           sampler.cc cluster_survey.cc stages.cc direct_store.cc survey.cc
-          host_comparison.cc non_members.cc
+          host_comparison.cc non_members.cc api_server_check.cc file_choice.cc
   LIBRARIES PkgConfig::CRYPT)
 
 warden_module(health

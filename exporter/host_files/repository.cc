@@ -47,6 +47,29 @@ std::size_t AddAbsentEntries(const std::vector<TreeEntry>& earlier,
 
 }  // namespace
 
+Result<ChosenVersion> ChooseVersionAt(const offsite::FileVersions& stored, const std::string& host,
+                                      std::optional<WallTime> time) {
+  const auto version = stored.At(host, time.value_or(WallTime::max()));
+  if (!version) {
+    // Never another host's files by default: they have its addresses and its etcd member name.
+    const std::set<std::string> hosts = stored.Hosts();
+    return Status(Code::kNotFound, "no files are stored for the host " + host,
+                  "add --host with one of: " + Join({hosts.begin(), hosts.end()}, ", "));
+  }
+
+  ChosenVersion chosen{.version = *version};
+  if (time && *time < version->since) {
+    chosen.warnings.emplace_back(
+        "the recovery point is older than the first stored version, which may not match it");
+  }
+  if (!version->has_api_server && version->missing_manifests.empty() &&
+      std::ranges::any_of(stored.OfHost(host), &offsite::FileVersion::has_api_server)) {
+    chosen.warnings.emplace_back(
+        "this version has no API server manifest, but another one does; select it with --id");
+  }
+  return chosen;
+}
+
 Result<Repository> Repository::Open(const config::ClusterConfig& cluster,
                                     const config::DestinationConfig* destination,
                                     offsite::Unproven unproven,
@@ -99,29 +122,12 @@ Result<ChosenVersion> Repository::Choose(const VersionQuery& query) const {
                             FindById(backups_, query.backup, "backup", {"backup list"}));
     time = backup.data_time();
   }
-  const auto version = stored_.At(query.host, time.value_or(WallTime::max()));
-  if (!version) {
-    // Never another host's files by default: they have its addresses and its etcd member name.
-    const std::set<std::string> hosts = stored_.Hosts();
-    return Status(Code::kNotFound, "no files are stored for the host " + query.host,
-                  "add --host with one of: " + Join({hosts.begin(), hosts.end()}, ", "));
-  }
-
-  ChosenVersion chosen{.version = *version};
-  if (time && *time < version->since) {
-    chosen.warnings.emplace_back(
-        "the recovery point is older than the first stored version, which may not match it");
-  }
+  WARDEN_ASSIGN_OR_RETURN(ChosenVersion chosen, ChooseVersionAt(stored_, query.host, time));
   const auto latest = std::ranges::max_element(backups_, {}, &backup::Brief::created);
-  if (!time && latest != backups_.end() && latest->created < version->since) {
+  if (!time && latest != backups_.end() && latest->created < chosen.version.since) {
     chosen.warnings.push_back(
         "the files changed after backup " + latest->id +
         "; pass that ID if you restore it without the later writes from the archive");
-  }
-  if (!version->has_api_server && version->missing_manifests.empty() &&
-      std::ranges::any_of(stored_.OfHost(query.host), &offsite::FileVersion::has_api_server)) {
-    chosen.warnings.emplace_back(
-        "this version has no API server manifest, but another one does; select it with --id");
   }
   return chosen;
 }

@@ -31,6 +31,11 @@ struct VersionContents {
   std::vector<std::string> problems = {};  // why needed files are still missing
 };
 
+// The host's version that was in effect at `time`, or its newest one. `files extract` and `recover`
+// both choose this way.
+Result<ChosenVersion> ChooseVersionAt(const offsite::FileVersions& stored, const std::string& host,
+                                      std::optional<WallTime> time);
+
 class Repository {
  public:
   // `destination` may be null. `cluster` outlives the result, and needs no `backup.files` section.

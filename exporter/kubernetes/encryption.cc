@@ -223,4 +223,17 @@ bool EncryptionKeys::CanRead(std::string_view key, std::string_view value) const
   });
 }
 
+bool EncryptionKeys::CanReadWritesOf(const EncryptionKeys& writer) const {
+  // Without a configuration, an API server has only the identity provider.
+  const auto has = [&](const Key& key) {
+    if (entries_.empty()) return key == Key();
+    return std::ranges::any_of(
+        entries_, [&](const Entry& entry) { return std::ranges::count(entry.keys, key) > 0; });
+  };
+  if (writer.entries_.empty()) return has(Key());
+  return std::ranges::all_of(writer.entries_, [&](const Entry& entry) {
+    return entry.keys.empty() || has(entry.keys.front());
+  });
+}
+
 }  // namespace warden::kubernetes

@@ -38,11 +38,15 @@ class EncryptionKeys {
   bool is_given() const { return !file_.empty(); }
   // Whether an API server with this configuration could read the value.
   bool CanRead(std::string_view key, std::string_view value) const;
+  // Whether it has every key with which an API server with the `writer` configuration encrypts.
+  bool CanReadWritesOf(const EncryptionKeys& writer) const;
 
  private:
   struct Key {
     std::string mark;    // empty: the provider `identity`
     std::string secret;  // empty for providers other than aescbc and aesgcm
+
+    friend bool operator==(const Key&, const Key&) = default;
   };
   struct Entry {
     std::vector<std::string> resources;

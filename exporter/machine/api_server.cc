@@ -1,11 +1,14 @@
 #include "exporter/machine/api_server.h"
 
+#include <algorithm>
 #include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "exporter/base/text.h"
+#include "exporter/kubernetes/resource.h"
+#include "exporter/machine/addresses.h"
 #include "exporter/machine/static_pod.h"
 #include "exporter/mvcc/visible.h"
 
@@ -20,70 +23,110 @@ constexpr const char* kExtractHint =
     ". If the control plane's files were backed up, `files extract` with the same backup ID or "
     "time restores the matching ones";
 
-Finding ApiServerWarning(std::string text) {
-  return {.severity = Severity::kWarning, .subject = kKubernetesSubject, .found = std::move(text)};
-}
-
-// `published` is the value of the ConfigMap, or empty if the snapshot has no readable value.
-void CheckClusterCa(const ApiServerFiles& server, std::string_view published, Findings& findings) {
-  if (!server.failure.ok())
-    findings.push_back(
-        ApiServerWarning("the cluster CA was not checked: " + server.failure.message()));
-  if (server.ca_file.empty()) return;
-  // The second line of a PEM certificate contains its serial number.
-  const std::vector<std::string_view> lines = Split(server.ca, '\n');
-  const bool is_readable = lines.size() > 1;
-  if (is_readable && (published.empty() || !lines[0].starts_with("-----BEGIN") ||
-                      published.find(Trim(lines[1])) != std::string_view::npos)) {
-    return;
+// Returns the base64 lines of each certificate. A bundle has two while its CA is being rotated.
+std::vector<std::vector<std::string_view>> SplitBundle(std::string_view pem) {
+  std::vector<std::vector<std::string_view>> certificates;
+  bool is_inside = false;
+  for (const std::string_view raw : Split(pem, '\n')) {
+    const std::string_view line = Trim(raw);
+    if (line.starts_with("-----")) {
+      is_inside = line.starts_with("-----BEGIN");
+      if (is_inside) certificates.emplace_back();
+    } else if (is_inside && !line.empty()) {
+      certificates.back().push_back(line);
+    }
   }
-  findings.push_back(ApiServerWarning(
-      server.ca_file.string() +
-      (is_readable ? " is not the certificate authority of the snapshot" : " cannot be read") +
-      "; without the old certificates, kubelets and service account tokens are rejected: restore "
-      "the old files to " +
-      server.ca_file.parent_path().string() + kExtractHint));
+  return certificates;
 }
 
-Finding JudgeEncryption(const ApiServerFiles& server, const std::set<std::string>& used,
-                        const std::set<std::string>& missing) {
+// Whether `text`, which may be JSON or protobuf, has a certificate of the bundle. All lines count,
+// because kubeadm used to give every CA the same subject and serial number.
+bool SharesCertificate(std::string_view bundle, std::string_view text) {
+  const auto is_in_text = [&](std::string_view line) { return text.find(line) != text.npos; };
+  const auto certificates = SplitBundle(bundle);
+  return certificates.empty() || std::ranges::any_of(certificates, [&](const auto& lines) {
+           return std::ranges::all_of(lines, is_in_text);
+         });
+}
+
+std::string FindCaMismatch(const ApiServerFiles& server, const ApiServerNeeds& needs) {
+  if (!server.failure.ok()) return "the cluster CA was not checked: " + server.failure.message();
+  if (server.ca_file.empty()) return "";
+  if (server.ca.empty()) return server.ca_file.string() + " cannot be read";
+  std::string buffer;
+  std::string_view published = needs.published_ca;
+  if (server.keys.ok()) published = server.keys->Open(kPublishedCaKey, published, buffer);
+  const bool is_known = !published.empty() && kubernetes::EncryptionMark(published).empty();
+  if (!is_known || SharesCertificate(server.ca, published)) return "";
+  return server.ca_file.string() +
+         " is not the certificate authority of the snapshot, so kubelets and service account "
+         "tokens would be rejected";
+}
+
+std::string DescribeMarks(const std::set<std::string_view>& marks) {
   std::vector<std::string> names;
-  for (const std::string& mark : missing.empty() ? used : missing) {
-    names.push_back(kubernetes::DescribeMark(mark));
+  for (const std::string_view mark : marks) {
+    if (!mark.empty()) names.push_back(kubernetes::DescribeMark(mark));
   }
-  const std::string needs = "the snapshot has values that are encrypted with " + Join(names, ", ");
+  if (names.empty()) return "the snapshot has unencrypted Secrets";
+  return "the snapshot has values that are encrypted with " + Join(names, ", ");
+}
+
+std::string FindKeyMismatch(const ApiServerFiles& server, const ApiServerNeeds& needs) {
+  std::set<std::string_view> missing;
+  for (const auto& [key, value] : needs.samples) {
+    const bool is_readable = server.keys.ok() ? server.keys->CanRead(key, value) : value.empty();
+    if (!is_readable) missing.insert(kubernetes::EncryptionMark(value));
+  }
+  if (missing.empty()) return "";
   const std::string file = server.encryption_file.string();
-  if (missing.empty()) {
-    return {.severity = Severity::kNote,
-            .subject = kKubernetesSubject,
-            .found = needs + ", and " + file + " has these keys"};
-  }
   std::string reason = file + " cannot decrypt them";
+  if (missing.rbegin()->empty()) reason = file + " has no identity provider for them";
   if (!server.keys.ok()) reason = file + " cannot be read as an EncryptionConfiguration";
   if (file.empty()) reason = "no API server on this host has an EncryptionConfiguration";
   if (!server.failure.ok()) reason = "the API server manifest cannot be read";
-  return ApiServerWarning(
-      needs + ", but " + reason +
-      "; an API server becomes ready only if its --encryption-provider-config contains these keys" +
-      kExtractHint);
+  return DescribeMarks(missing) + ", but " + reason;
 }
 
-Result<Finding> CheckEncryptedValues(const ApiServerFiles& server, const mvcc::KeySpace& keys,
-                                     std::int64_t revision, const std::stop_token& stop) {
-  WARDEN_ASSIGN_OR_RETURN(const mvcc::VisibleRecords visible,
-                          mvcc::FindVisible(keys, revision, stop));
-  std::set<std::string> used;
-  std::set<std::string> missing;
-  const auto visit = [&](const mvcc::Entry& entry) {
-    const mvcc::Record& record = entry.record;
-    const std::string_view mark = kubernetes::EncryptionMark(record.value);
-    if (mark.empty() || !visible.Contains(entry.number)) return true;
-    used.emplace(mark);
-    if (!server.keys.ok() || !server.keys->CanRead(record.key, record.value)) missing.emplace(mark);
-    return true;
+// What the snapshot cannot show: it has no trace of etcd's CA, or of a key that is not yet in use.
+std::vector<FileMismatch> CompareWithNode(const ApiServerFiles& server, const std::string& name,
+                                          const ApiServerFiles& other) {
+  std::vector<FileMismatch> found;
+  const auto compare = [&](const Files::Path& file, const std::string& own, const std::string& ca) {
+    if (ca.empty() || SharesCertificate(own, ca)) return;
+    found.push_back({kCaCheck, file.string() + " is not the same CA as on " + name});
   };
-  WARDEN_RETURN_IF_ERROR(keys.ForEach(visit, stop));
-  return used.empty() ? Finding() : JudgeEncryption(server, used, missing);
+  compare(server.ca_file, server.ca, other.ca);
+  compare(server.etcd_ca_file, server.etcd_ca, other.etcd_ca);
+  if (server.keys.ok() && other.keys.ok() && !server.keys->CanReadWritesOf(*other.keys)) {
+    found.push_back(
+        {kEncryptionCheck, "its encryption keys cannot read what " + name + " would write"});
+  }
+  return found;
+}
+
+// Pairs of a node's name and its mismatch.
+std::vector<std::pair<std::string, FileMismatch>> ListNodeMismatches(
+    const std::map<std::string, ApiServerFiles>& nodes, const ApiServerNeeds& needs) {
+  std::vector<std::pair<std::string, FileMismatch>> all;
+  std::set<std::pair<std::string, std::string_view>> failed;  // nodes and checks
+  for (const auto& [name, server] : nodes) {
+    for (FileMismatch& each : CompareWithSnapshot(server, needs)) {
+      failed.emplace(name, each.check);
+      all.emplace_back(name, std::move(each));
+    }
+  }
+  // A node that fits the snapshot must not be blamed for differing from one that does not.
+  const auto unfit = failed;
+  for (const auto& [name, server] : nodes) {
+    for (const auto& [other_name, other] : nodes) {
+      for (FileMismatch& each : CompareWithNode(server, other_name, other)) {
+        if (unfit.contains({other_name, each.check})) continue;
+        if (failed.emplace(name, each.check).second) all.emplace_back(name, std::move(each));
+      }
+    }
+  }
+  return all;
 }
 
 }  // namespace
@@ -104,13 +147,20 @@ ApiServerFiles ReadSavedApiServer(const FileReader& read, const Files::Path& man
     const std::string* path = pod->Flag(flag);
     return path == nullptr ? Files::Path() : pod->HostPath(*path).value_or(*path);
   };
+  const auto read_ca = [&](const Files::Path& path) {
+    if (path.empty()) return std::string();
+    return read(path).IgnoreError("the checks report an empty CA").value_or("");
+  };
+  const std::string* address = pod->Flag("bind-address");
+  const std::string* port = pod->Flag("secure-port");
   ApiServerFiles server{.is_here = true,
                         .ca_file = path_of("client-ca-file"),
-                        .encryption_file = path_of("encryption-provider-config")};
-  if (!server.ca_file.empty()) {
-    const Result<std::string> ca = read(server.ca_file);
-    if (ca.ok()) server.ca = *ca;
-  }
+                        .encryption_file = path_of("encryption-provider-config"),
+                        .etcd_ca_file = path_of("etcd-cafile"),
+                        .url = "https://" + Reachable(address == nullptr ? "" : *address) + ":" +
+                               (port == nullptr ? "6443" : *port)};
+  server.ca = read_ca(server.ca_file);
+  server.etcd_ca = read_ca(server.etcd_ca_file);
   if (server.encryption_file.empty()) return server;
   const Result<std::string> keys = read(server.encryption_file);
   server.keys = keys.ok() ? kubernetes::EncryptionKeys::Parse(*keys, server.encryption_file)
@@ -134,26 +184,82 @@ Finding NoteOnApiServer(const ApiServerFiles& server) {
           .advice = Remedy("back them up too; see ", {"help", {"control-plane-files"}})};
 }
 
-Result<Findings> CheckApiServer(const ApiServerFiles& server, const mvcc::KeySpace& keys,
-                                std::int64_t revision, const std::stop_token& stop) {
-  bool has_encrypted = false;
-  std::string published;
+Result<ApiServerNeeds> FindApiServerNeeds(const mvcc::KeySpace& keys, std::int64_t revision,
+                                          const std::stop_token& stop) {
+  WARDEN_ASSIGN_OR_RETURN(const mvcc::VisibleRecords visible,
+                          mvcc::FindVisible(keys, revision, stop));
+  ApiServerNeeds needs;
+  std::map<std::string, std::pair<std::string, std::string>> newest;  // by resource and mark
   const auto visit = [&](const mvcc::Entry& entry) {
     const mvcc::Record& record = entry.record;
-    if (record.revision.main > revision) return false;
-    const bool is_encrypted = !kubernetes::EncryptionMark(record.value).empty();
-    has_encrypted = has_encrypted || is_encrypted;
-    if (record.key == kPublishedCaKey) published = is_encrypted ? "" : record.value;
+    if (!visible.Contains(entry.number)) return true;
+    if (record.key == kPublishedCaKey) needs.published_ca = record.value;
+    const std::string_view mark = kubernetes::EncryptionMark(record.value);
+    if (mark.empty() && !record.key.starts_with("/registry/secrets/")) return true;
+    const auto object = kubernetes::ParseKey(record.key);
+    const auto [sample, is_oldest] =
+        newest.try_emplace(std::string(object ? object->folder : "").append(mark));
+    sample->second.first = record.key;
+    sample->second.second = mark.empty() ? "" : record.value;
+    if (is_oldest) needs.samples.insert(sample->second);
     return true;
   };
   WARDEN_RETURN_IF_ERROR(keys.ForEach(visit, stop));
+  for (auto& [kind, sample] : newest) needs.samples.insert(std::move(sample));
+  return needs;
+}
+
+std::vector<FileMismatch> CompareWithSnapshot(const ApiServerFiles& server,
+                                              const ApiServerNeeds& needs) {
+  std::vector<FileMismatch> found = {{kCaCheck, FindCaMismatch(server, needs)},
+                                     {kEncryptionCheck, FindKeyMismatch(server, needs)}};
+  std::erase_if(found, [](const FileMismatch& each) { return each.cause.empty(); });
+  return found;
+}
+
+Result<std::vector<std::string>> CheckApiServers(const std::map<std::string, ApiServerFiles>& nodes,
+                                                 const ApiServerNeeds& needs,
+                                                 const std::vector<std::string>& ignored) {
+  std::map<std::pair<std::string_view, std::string>, std::vector<std::string>> names_by_cause;
+  for (const auto& [name, mismatch] : ListNodeMismatches(nodes, needs))
+    names_by_cause[{mismatch.check, mismatch.cause}].push_back(name);
+  std::vector<std::string> overridden;
+  std::vector<std::string> refused;
+  std::set<std::string> checks;
+  for (const auto& [mismatch, names] : names_by_cause) {
+    const auto& [check, cause] = mismatch;
+    const bool is_ignored = std::ranges::count(ignored, check) > 0;
+    (is_ignored ? overridden : refused).push_back(Join(names, ", ") + ": " + cause);
+    if (!is_ignored) checks.emplace(check);
+  }
+  if (refused.empty()) return overridden;
+  const Remedy remedy(
+      "give each of these nodes the files that belong to this state; see ",
+      {"help", {"lost-control-plane#if-the-ca-or-the-keys-do-not-match"}},
+      ". To restore anyway, add --ignore " + Join({checks.begin(), checks.end()}, ","));
+  return Status(Code::kFailedPrecondition, Join(refused, "; "), remedy);
+}
+
+Findings RemarkOnApiServer(const ApiServerFiles& server, const ApiServerNeeds& needs) {
   Findings findings = {NoteOnApiServer(server)};
   findings.front().advice = {};
   if (!server.is_here) findings.front().found += kExtractHint;
-  CheckClusterCa(server, published, findings);
-  if (!has_encrypted) return findings;
-  WARDEN_ASSIGN_OR_RETURN(Finding encryption, CheckEncryptedValues(server, keys, revision, stop));
-  if (encryption.severity != Severity::kOk) findings.push_back(std::move(encryption));
+  for (const FileMismatch& each : CompareWithSnapshot(server, needs)) {
+    findings.push_back(
+        {.severity = Severity::kWarning,
+         .subject = kKubernetesSubject,
+         .found = each.cause + "; every control plane node needs the right files" + kExtractHint});
+  }
+  std::set<std::string_view> used;
+  for (const auto& [key, value] : needs.samples) {
+    if (!value.empty()) used.insert(kubernetes::EncryptionMark(value));
+  }
+  if (!used.empty() && FindKeyMismatch(server, needs).empty()) {
+    findings.push_back({.severity = Severity::kNote,
+                        .subject = kKubernetesSubject,
+                        .found = DescribeMarks(used) + ", and " + server.encryption_file.string() +
+                                 " on this host has these keys"});
+  }
   return findings;
 }
 

@@ -18,6 +18,7 @@
 #include "exporter/machine/client_access.h"
 #include "exporter/machine/kubeadm_checks.h"
 #include "exporter/machine/listens.h"
+#include "exporter/recover/api_server_check.h"
 #include "exporter/recover/empty_node.h"
 #include "exporter/recover/inspector.h"
 #include "exporter/recover/link_adapters.h"
@@ -128,6 +129,12 @@ class Agent {
         WARDEN_ASSIGN_OR_RETURN(const FilesPreview preview, EmptyNode().PreviewFiles(link_));
         return WriteRecord(preview);
       }
+      case Step::kReadApiServer:
+        return WriteRecord(FileTexts::OfApiServer(files_));
+      case Step::kCheckApiServer: {
+        WARDEN_ASSIGN_OR_RETURN(const ApiServerResult result, AwaitOwnApiServer(timeout_, env_));
+        return WriteRecord(result);
+      }
       case Step::kSave:
         return SaveCluster(access);
       default:
@@ -140,9 +147,7 @@ class Agent {
   Files::Path JournalFile() const { return paths_.state / "journal.json"; }
   Files::Path AwaitedFile() const { return paths_.state / "awaited.json"; }
   Files::Path WorkDirectory() const { return paths_.state / "work"; }
-  EmptyNodeSteps EmptyNode() const {
-    return {etcd_, env_, paths_.state / "new-node", journal_.id, timeout_};
-  }
+  EmptyNodeSteps EmptyNode() const { return {etcd_, env_, paths_.state, journal_.id}; }
   SalvageSteps Salvage() const { return {etcd_, env_, paths_.scratch, timeout_, paths_.snapshots}; }
 
   Status RunAction(const AgentRequest& request, const etcd::ClusterOptions& access) {
@@ -191,17 +196,21 @@ class Agent {
       case Step::kRestoreFiles:
         saved_manifest_.clear();
         return EmptyNode().RestoreFiles(link_);
+      case Step::kReplaceFiles:
+        return EmptyNode().ReplaceFiles(link_, data_cluster_id_);
       case Step::kRecord:
         return Record(request.journal.value_or(Journal()));
       case Step::kCheck:
         return steps.Check(request);
       case Step::kPreviewUndo:
         return steps.PreviewUndo(request);
-      case Step::kUndo:
+      case Step::kUndo: {
         inspector_->MarkLogBeforeStart();
-        if (request.undo_stage == restore::UndoStage::kStart)
-          WARDEN_RETURN_IF_ERROR(EmptyNode().KeepKubeletStopped());
-        return steps.Undo(request, journal_.was_running && !request.stays_stopped);
+        const auto undo = [&] {
+          return steps.Undo(request, journal_.was_running && !request.stays_stopped);
+        };
+        return request.undo_stage == restore::UndoStage::kStart ? EmptyNode().Undo(undo) : undo();
+      }
       default:
         if (request.stage == restore::Stage::kStarting) inspector_->MarkLogBeforeStart();
         WARDEN_RETURN_IF_ERROR(steps.Advance(request));
@@ -262,6 +271,8 @@ class Agent {
     HostFacts facts = inspector_->Inspect(request.member, local_access_);
     is_running_ = facts.is_running;
     is_intact_ = facts.data.state == DataState::kIntact;
+    data_cluster_id_ = facts.data.history.cluster_id.value_or(0);
+    WARDEN_RETURN_IF_ERROR(EmptyNode().AddFacts(facts));
     WARDEN_ASSIGN_OR_RETURN(facts.journal, IfPresent(LoadRecord<Journal>(files_, JournalFile())));
     journal_ = facts.journal.value_or(Journal());
     const auto awaited = LoadRecord<AwaitedMembers>(files_, AwaitedFile());
@@ -444,6 +455,7 @@ class Agent {
   AgentPaths paths_;
   std::unique_ptr<FileLock> lock_;
   Journal journal_;
+  std::uint64_t data_cluster_id_ = 0;
   bool is_running_ = false;
   bool is_intact_ = false;
 };

@@ -105,9 +105,13 @@ WaitNotice AgentPool::AnnounceWait(std::size_t index, const char* task) {
 
 Status AgentPool::Connect(std::size_t index) {
   const WaitNotice notice = AnnounceWait(index, "connecting and inspecting its data");
-  MemberFacts& facts = survey_.members[index];
   WARDEN_ASSIGN_OR_RETURN(auto workload, StartAgent(index));
   connections_[index]->ForwardInterrupt(env_.stop);
+  return Identify(index, std::move(workload));
+}
+
+Status AgentPool::Identify(std::size_t index, std::optional<machine::WorkloadEtcd> workload) {
+  MemberFacts& facts = survey_.members[index];
   const AgentRequest identify{.step = Step::kIdentify,
                               .member = facts.member,
                               .workload = std::move(workload),
@@ -123,6 +127,7 @@ Status AgentPool::Connect(std::size_t index) {
     }
     credentials_.has_certificate = credentials_.has_certificate || identity.has_certificate;
     credentials = credentials_;
+    places_[index].clear();
     const bool is_open = std::ranges::count(places_, identity.place) > 0;
     places_[index] = identity.place;
     if (is_open) {

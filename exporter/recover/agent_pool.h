@@ -43,6 +43,9 @@ class AgentPool {
   // Connects to these members concurrently, locks and inspects them, and stores the facts or the
   // error in the survey. Fails only if another recovery holds one of the locks.
   Status Open(const Indexes& members);
+  // Inspects an open member again, with its current MemberFacts::saved_manifest.
+  Status Identify(std::size_t index, std::optional<machine::WorkloadEtcd> workload = {})
+      WARDEN_EXCLUDES(mutex_);
   // Returns the subset whose volume is lost. Open() gives their agents a temporary directory.
   Indexes WithoutVolume(const Indexes& members) const WARDEN_EXCLUDES(mutex_);
   // Creates their volumes and reconnects. Call it after confirmation, before changing the members.

@@ -213,7 +213,6 @@ DirectBackupStore* DirectBackupStore::DelegateFor(const BackupState& state) cons
 
 Result<restore::Plan> DirectBackupStore::CreatePlan(restore::PlanOptions wanted,
                                                     const std::string& /*daemon*/) {
-  wanted.api_server = api_server_;
   const recovery_point::Request& request = wanted.source;
   if (!host_ || !recovery_point::NamesBackup(request.source)) {
     return restore::CreatePlan(std::move(wanted), env_);

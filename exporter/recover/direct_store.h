@@ -28,10 +28,6 @@ class DirectBackupStore final : public BackupStore {
   std::optional<std::int64_t> FindDifference(
       const BackupState& state, const std::vector<mvcc::RecordDigest>& records) override;
   Result<restore::Plan> CreatePlan(restore::PlanOptions wanted, const std::string& daemon) override;
-  // Sets PlanOptions::api_server for all later plans.
-  void SetApiServer(std::optional<machine::ApiServerFiles> saved) {
-    api_server_ = std::move(saved);
-  }
 
  private:
   struct OpenStore {
@@ -69,7 +65,6 @@ class DirectBackupStore final : public BackupStore {
   std::unique_ptr<Options> host_options_;
   std::unique_ptr<DirectBackupStore> host_;
   bool is_host_ahead_ = false;  // it continues the destination's only current timeline
-  std::optional<machine::ApiServerFiles> api_server_;
 };
 
 // Removes the states that must not compete with the members' current data. States of an undone

@@ -144,8 +144,11 @@ void HostFacts::ListFields(RecordFields& fields) {
   fields("awaited", awaited);
   fields("distribution", distribution);
   fields("configured_peer_urls", configured_peer_urls);
+  fields("stale_members", stale_members, Presence::kAdded);
   fields("unchecked", unchecked);
   fields("port_conflict", port_conflict, Presence::kAdded);
+  fields("has_extracted_files", has_extracted_files, Presence::kAdded);
+  fields("is_kubelet_held", is_kubelet_held, Presence::kAdded);
   // The agent can be another version, and a recovery must not depend on these facts.
   fields.Lenient("setup", setup, Presence::kAdded);
 }

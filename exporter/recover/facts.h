@@ -112,9 +112,12 @@ struct HostFacts {
   Members awaited;
   std::string distribution;  // see machine::InstalledEtcd
   std::vector<std::string> configured_peer_urls;
-  std::vector<Status> unchecked;  // what could not be read
-  Status port_conflict = {};      // this etcd and another one on its host need the same port
-  machine::EtcdSetup setup = {};  // empty from an older agent
+  Status stale_members = {};         // see upkeep/stale_members.h
+  std::vector<Status> unchecked;     // what could not be read
+  Status port_conflict = {};         // this etcd and another one on its host need the same port
+  machine::EtcdSetup setup = {};     // empty from an older agent
+  bool has_extracted_files = false;  // an earlier recovery gave it the control plane's files
+  bool is_kubelet_held = false;      // that recovery has not finished, or was undone
 
   void ListFields(RecordFields& fields);
 };

@@ -7,9 +7,10 @@
 #include <utility>
 
 #include "exporter/base/shell_word.h"
+#include "exporter/base/text.h"
 #include "exporter/base/writable.h"
 #include "exporter/machine/preflight.h"
-#include "exporter/recover/empty_node.h"
+#include "exporter/recover/api_server_check.h"
 #include "exporter/recover/handover.h"
 
 namespace warden::recover {
@@ -45,14 +46,14 @@ class ManualSteps {
     return steps_;
   }
 
-  std::vector<NextStep> ForEmptyNodes(const std::map<std::string, std::string>& file_versions,
+  std::vector<NextStep> ForEmptyNodes(const std::map<std::string, const NodeFiles*>& saved_files,
                                       const CommandPrinter& printer) {
     steps_.push_back(
         {"Each node also needs rclone, age, the key file and access to the "
          "destination. Do not start a kubelet before its step, because it would "
          "start an empty cluster."});
-    for (const auto& [member, version] : file_versions) {
-      if (plan_.PlaceOf(member) == nullptr) continue;
+    for (const auto& [member, files] : saved_files) {
+      const std::string& version = files->chosen.version.id;
       RunOn(member, "systemctl disable --now kubelet");
       RunOn(member, printer({"files extract", {"--id", version, "--output", "/", "--replace"}}));
       RunOn(member, "systemctl daemon-reload");
@@ -60,11 +61,15 @@ class ManualSteps {
     RestoreOnAll({});
     for (const auto& each : plan_.places) RunOn(each.name, "systemctl enable --now kubelet");
     steps_.push_back(
-        {"The API server takes a minute or two to start. Repeat the next command "
+        {"The API servers take a minute or two to start. Repeat each of the next commands "
          "until it succeeds."});
-    const std::string get = fmt::format("kubectl --kubeconfig {} get ", kAdminKubeconfig);
-    RunOn(local_.member.name, get + "--raw /readyz");
-    RunOn(local_.member.name, get + "secrets --all-namespaces");
+    for (const auto& [member, files] : saved_files) {
+      if (!files->api_server.is_here) continue;
+      std::vector<std::string> kubectl = KubectlFor(files->api_server.url);
+      for (std::string& word : kubectl) word = ShellWord(word);
+      RunOn(member, Join(kubectl, " ") + " get --raw /readyz");
+      RunOn(member, Join(kubectl, " ") + " get secrets --all-namespaces");
+    }
     return steps_;
   }
 
@@ -139,7 +144,7 @@ bool NeedsManualRestore(const ClusterSurvey& survey, const Decision& decision) {
 Status ProposeManualRestore(const ClusterSurvey& survey, const Decision& decision,
                             const restore::Plan& plan, const Options& options, const Env& env,
                             Proposal& proposal,
-                            const std::map<std::string, std::string>& file_versions) {
+                            const std::map<std::string, const NodeFiles*>& saved_files) {
   proposal.next_steps.clear();
   Indexes own;
   Indexes others;
@@ -183,7 +188,7 @@ Status ProposeManualRestore(const ClusterSurvey& survey, const Decision& decisio
                          .runs_elsewhere = !options.destination_arguments.empty()};
   const HostFacts& host_facts = local.host_facts.value();
   ManualSteps steps(plan, host_facts, env.progress.printer()(check));
-  if (file_versions.empty()) {
+  if (saved_files.empty()) {
     std::ranges::move(
         host_facts.source.ends_with(".service") ? steps.ForServices() : steps.ForStaticPods(),
         std::back_inserter(proposal.next_steps));
@@ -191,7 +196,7 @@ Status ProposeManualRestore(const ClusterSurvey& survey, const Decision& decisio
                       {.command = "restore undo", .runs_elsewhere = true},
                       " on each host."});
   } else {
-    std::ranges::move(steps.ForEmptyNodes(file_versions, env.progress.printer()),
+    std::ranges::move(steps.ForEmptyNodes(saved_files, env.progress.printer()),
                       std::back_inserter(proposal.next_steps));
   }
   proposal.AddStep("Delete " + ShellWord(proposal.directory) +

@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 
+#include "exporter/recover/file_choice.h"
 #include "exporter/recover/options.h"
 #include "exporter/recover/proposal.h"
 
@@ -16,11 +17,11 @@ inline constexpr const char* kManualStrategy = "manual";
 bool NeedsManualRestore(const ClusterSurvey& survey, const Decision& decision);
 
 // Turns the proposal of a rebuild or a restore into a manual restore. Changes nothing. For empty
-// kubeadm nodes, `file_versions` has the ID of each member's saved files.
+// kubeadm nodes, `saved_files` has each member's files.
 Status ProposeManualRestore(const ClusterSurvey& survey, const Decision& decision,
                             const restore::Plan& plan, const Options& options, const Env& env,
                             Proposal& proposal,
-                            const std::map<std::string, std::string>& file_versions = {});
+                            const std::map<std::string, const NodeFiles*>& saved_files = {});
 
 // The snapshot is written decrypted, so the other hosts need no keys or credentials.
 Status WriteManualRestore(const restore::Plan& plan, const Options& options, const Env& env);

@@ -199,7 +199,12 @@ Status Planner::ExamineKept(const Database& snapshot) {
   KeptData& kept = decision_.kept;
   kept.holders.front().history.auth = mvcc::AuthSummary::Of(snapshot.keys().contents());
   WARDEN_RETURN_IF_ERROR(snapshot.CheckLogin(agents_.credentials(), survey_.now, env_.stop));
-  return salvager_.CountLaterWrites(snapshot, plan_.value().RestoredFacts().revision, kept);
+  const restore::SnapshotFacts restored = plan_.value().RestoredFacts();
+  if (restored.holds_kubernetes) {
+    WARDEN_ASSIGN_OR_RETURN(api_server_needs_, machine::FindApiServerNeeds(
+                                                   snapshot.keys(), restored.revision, env_.stop));
+  }
+  return salvager_.CountLaterWrites(snapshot, restored.revision, kept);
 }
 
 // bbolt has no checksums for values, so a rebuild would copy a corrupt value to all members.

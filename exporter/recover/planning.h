@@ -7,6 +7,7 @@
 
 #include <optional>
 
+#include "exporter/machine/api_server.h"
 #include "exporter/recover/decide.h"
 #include "exporter/recover/salvager.h"
 #include "exporter/restore/planner.h"
@@ -26,6 +27,8 @@ class Planner {
   const Decision& decision() const { return decision_; }
   // Set only for kRebuild and kRestore.
   const std::optional<restore::Plan>& plan() const { return plan_; }
+  // Of the planned state. Empty unless it is Kubernetes data.
+  const machine::ApiServerNeeds& api_server_needs() const { return api_server_needs_; }
 
  private:
   // Each returns true if the decision stands, or false after adding a new fact to the survey.
@@ -53,6 +56,7 @@ class Planner {
   Salvager salvager_;
   Decision decision_;
   std::optional<restore::Plan> plan_;
+  machine::ApiServerNeeds api_server_needs_;
   mvcc::HistorySummary named_state_;
 };
 

@@ -9,6 +9,7 @@
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
+#include "exporter/machine/peer_checks.h"
 #include "exporter/recover/host_comparison.h"
 #include "exporter/recover/non_members.h"
 #include "exporter/recover/salvage_notes.h"
@@ -339,7 +340,26 @@ Proposal MakeFactsOnlyProposal(const ClusterSurvey& survey, const Decision& deci
   return proposal;
 }
 
-void AddPlan(const restore::Plan& plan, Proposal& proposal) {
+Invocation UndoCommandFor(const ClusterSurvey& survey, const restore::Plan& plan) {
+  Invocation undo{"recover", {"--undo"}};
+  if (!restore::StandsApart(plan) || survey.has_workload) return undo;
+  std::vector<std::string> endpoints;
+  for (const MemberFacts& each : survey.members) {
+    if (plan.PlaceOf(each.member.name) == nullptr || each.member.client_urls.empty()) continue;
+    const std::string& url = each.member.client_urls.front();
+    const bool is_local_url = machine::IsLoopbackUrl(url) || url.find("//0.0.0.0") != url.npos;
+    if (is_local_url && !each.host.empty()) {
+      undo.arguments.insert(undo.arguments.end(), {"--host", each.Label() + "=" + each.host});
+    } else {
+      endpoints.push_back(url);
+    }
+  }
+  if (!endpoints.empty())
+    undo.arguments.insert(undo.arguments.end(), {"--endpoints", Join(endpoints, ",")});
+  return undo;
+}
+
+void AddPlan(const ClusterSurvey& survey, const restore::Plan& plan, Proposal& proposal) {
   proposal.kept_revision = plan.RestoredFacts().revision;
   proposal.AddStep(plan.bump
                        ? "Restart any clients that do not recover from their cancelled watches."
@@ -347,12 +367,13 @@ void AddPlan(const restore::Plan& plan, Proposal& proposal) {
   // A daemon cannot tell such a cluster from a clone, so it does not accept it by itself.
   if (restore::StandsApart(plan)) {
     proposal.AddStep(
-        {"All members have new peer URLs. If a daemon backed up the old cluster, update its "
+        {"All members have new peer URLs, so the old cluster's daemon does not back them up. To "
+         "move it here, update its "
          "`endpoints`, restart it, and run ",
          {.command = "backup adopt", .needs_root = true, .runs_elsewhere = true},
          " on its host."});
   }
-  proposal.AddStep({"If the data is wrong, roll back with ", {"recover", {"--undo"}}, "."});
+  proposal.AddStep({"If the data is wrong, roll back with ", UndoCommandFor(survey, plan), "."});
 }
 
 Proposal Propose(const ClusterSurvey& survey, const Decision& decision,
@@ -369,7 +390,7 @@ Proposal Propose(const ClusterSurvey& survey, const Decision& decision,
   }
   if (proposal.changes()) proposal.action = DescribeAction(survey, decision, plan);
   if (plan) {
-    AddPlan(*plan, proposal);
+    AddPlan(survey, *plan, proposal);
     AddRisks(survey, decision, *plan, proposal);
     proposal.losses = {DescribeKeptState(survey, decision, *plan)};
   }

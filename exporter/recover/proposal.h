@@ -54,8 +54,11 @@ Proposal MakeFactsOnlyProposal(const ClusterSurvey& survey, const Decision& deci
 Proposal Propose(const ClusterSurvey& survey, const Decision& decision,
                  const DecisionOptions& options, const std::optional<restore::Plan>& plan);
 
+// The command that undoes the restore. The usual target would be the source of a migration.
+Invocation UndoCommandFor(const ClusterSurvey& survey, const restore::Plan& plan);
+
 // Sets `kept_revision`, and adds the steps that follow a restore.
-void AddPlan(const restore::Plan& plan, Proposal& proposal);
+void AddPlan(const ClusterSurvey& survey, const restore::Plan& plan, Proposal& proposal);
 
 Status ExplainUnreached(const ClusterSurvey& survey, const MemberFacts& member);
 

@@ -9,11 +9,13 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/recover/api_server_check.h"
 #include "exporter/recover/backup_records.h"
 #include "exporter/recover/backup_setup.h"
 #include "exporter/recover/daemon_store.h"
 #include "exporter/recover/dry_run.h"
 #include "exporter/recover/handover.h"
+#include "exporter/recover/inspection.h"
 #include "exporter/recover/manual_restore.h"
 #include "exporter/recover/repair.h"
 #include "exporter/recover/restore_progress.h"
@@ -90,10 +92,11 @@ Result<std::unique_ptr<Recovery>> Recovery::Open(const Options& options, const s
   const WallTime surveyed_at = env.clock.Now();
   WARDEN_RETURN_IF_ERROR(SurveyCluster(*recovery->agents_, options, env));
   WARDEN_RETURN_IF_ERROR(recovery->control_plane_.Inspect());
-  recovery->direct_store_.SetApiServer(recovery->control_plane_.SavedApiServer());
   if (env.stop.stop_requested()) return Status(Code::kCancelled, "interrupted");
   IdentifyMembers(survey.members);
   recovery->direct_store_.AddLoss(survey, surveyed_at);
+  // The hosts of a migration never had the data of these backups, so they have not lost it.
+  if (options.plan && restore::StandsApart(*options.plan)) survey.loss.reset();
   recovery->decision_ = {.members = AssessMembers(survey, ListCopies(survey))};
   recovery->FindJournal();
   return recovery;
@@ -202,7 +205,7 @@ Status Recovery::ProposeContinuation() {
   proposal_.reasons = {"A restore was interrupted in the stage \"" +
                        std::string(StageName(journal_.stage)) + "\"."};
   proposal_.action = "Continue " + restore + ".";
-  AddPlan(*plan_, proposal_);
+  AddPlan(survey, *plan_, proposal_);
   proposal_.AddStep("Keep the *.pre-restore-* directories until you know that no data is missing.");
   proposal_.losses = {
       (is_swapped ? "The restore started from revision " : "The cluster goes back to revision ") +
@@ -248,25 +251,40 @@ Status Recovery::CheckReadiness() {
   return {};
 }
 
+Status Recovery::PlanWithFiles() {
+  WARDEN_RETURN_IF_ERROR(planner_.Run());
+  if (!planner_.plan()) return {};
+  WARDEN_ASSIGN_OR_RETURN(const bool has_other_etcd, control_plane_.ChooseFiles(planner_));
+  return has_other_etcd ? planner_.Run() : Status();
+}
+
 Status Recovery::ProposeNewRecovery() {
   WARDEN_RETURN_IF_ERROR(control_plane_.blocker());
-  const Status planned = planner_.Run();
+  const Status planned = PlanWithFiles();
+  const Status files = planned.ok() && planner_.plan() ? control_plane_.Check(planner_) : Status();
   // An interrupted check on a host must not be reported as a failed one.
   if (env_.stop.stop_requested()) return {Code::kCancelled, "interrupted"};
   decision_ = planner_.decision();
   if (planned.ok()) plan_ = planner_.plan();
   if (!planned.ok()) decision_.kept = {};
-  proposal_ = Propose(agents_->survey(), decision_, options_.decision_options(), plan_);
+  std::optional<restore::Plan> shown = plan_;
+  if (shown && control_plane_.has_checked_keys()) {
+    // These remarks are only about the operator's host.
+    std::erase_if(shown->remarks,
+                  [](const Finding& each) { return each.subject == machine::kKubernetesSubject; });
+  }
+  proposal_ = Propose(agents_->survey(), decision_, options_.decision_options(), shown);
   if (!planned.ok()) proposal_.strategy = StrategyName(Strategy::kNone);
   WARDEN_RETURN_IF_ERROR(planned);
   if (plan_ && proposal_.changes() && !agents_->survey().distribution.empty()) {
     return ProposeHandover(agents_->survey(), decision_, *plan_, env_, proposal_);
   }
   if (plan_ && proposal_.changes()) {
+    WARDEN_RETURN_IF_ERROR(files);
     WARDEN_RETURN_IF_ERROR(PreviewRestore());
     if (!NeedsManualRestore(agents_->survey(), decision_)) return {};
     return ProposeManualRestore(agents_->survey(), decision_, *plan_, options_, env_, proposal_,
-                                control_plane_.ListVersions());
+                                control_plane_.ListFiles());
   }
   const bool is_healthy = !proposal_.changes() && proposal_.blockers.empty();
   return is_healthy && options_.is_preview ? CheckReadiness() : Status();
@@ -294,7 +312,7 @@ void Recovery::ProposeRecovery() {
   const bool continues = is_open && !HasLostRestoredData(agents_->survey(), journal_);
   proposal_ = MakeFactsOnlyProposal(agents_->survey(), decision_);
   const Status proposed = continues ? ProposeContinuation() : ProposeNewRecovery();
-  control_plane_.Describe(proposed.ok() ? decision_.to_restore : Indexes(), proposal_);
+  control_plane_.Describe(proposal_);
   if (is_stuck && (proposal_.changes() || !proposal_.blockers.empty())) {
     proposal_.findings.emplace_back(
         "The undo of restore " + last_id +
@@ -370,6 +388,13 @@ void Recovery::ProposeUndo() {
   AddWorkloadNotes();
 }
 
+Json Recovery::ProposalJson() {
+  Json json = ToJson(proposal_, agents_->survey(), decision_, env_.progress.printer());
+  const bool has_point = proposal_.kept_revision && plan_ && plan_->point;
+  json["recovery_point"] = has_point ? WriteRecord(*plan_->point) : Json();
+  return json;
+}
+
 Status Recovery::CheckNoBlockers() const {
   if (proposal_.blockers.empty()) return {};
   return proposal_.blockers.front().WithCode(Code::kFailedPrecondition);
@@ -401,19 +426,49 @@ Status Recovery::RestoreAll() {
   RestoreCoordinator coordinator(*agents_, options_, env_);
   const restore::Plan& plan = plan_.value();
   if (proposal_.strategy != kContinueStrategy) {
-    WARDEN_RETURN_IF_ERROR(control_plane_.RestoreFiles(participants_));
+    WARDEN_RETURN_IF_ERROR(control_plane_.RestoreFiles());
     WARDEN_RETURN_IF_ERROR(
         coordinator.Distribute(participants_, decision_, options_.SnapshotOf(plan), journal_)
             .WithContext("no member was changed"));
     WARDEN_RETURN_IF_ERROR(CheckNothingHasChanged());
+    WARDEN_RETURN_IF_ERROR(control_plane_.ReplaceFiles());
   }
   BackupRecords(*agents_, options_, env_).RecordRestore(plan);
+  Status done = coordinator.Restore(participants_, decision_, journal_);
+  if (done.ok()) done = CheckKubernetes();
+  if (done.ok()) done = coordinator.Finish(participants_, journal_);
   WARDEN_RETURN_IF_ERROR(
-      coordinator.Restore(participants_, decision_, journal_)
-          .AndRemedy(
-              {"run the same command again to continue, or roll back with ", UndoCommand()}));
+      done.AndRemedy({"run the same command again to continue, or roll back with ",
+                      UndoCommandFor(agents_->survey(), plan)}));
   ResumeBackups();
   return {};
+}
+
+Status Recovery::CheckKubernetes() {
+  const restore::Plan& plan = plan_.value();
+  if (!plan.snapshot.holds_kubernetes) return {};
+  WARDEN_ASSIGN_OR_RETURN(const std::vector<std::string> unchecked,
+                          AwaitApiServers(*agents_, participants_, plan, options_));
+  if (unchecked.empty()) {
+    proposal_.outcome += " A Secret was read through each node's API server.";
+    return {};
+  }
+  proposal_.outcome = "etcd is restored and running. Kubernetes was not checked on every node.";
+  const NextStep check{"Read a Secret through each API server. This was not checked (" +
+                       Join(unchecked, "; ") + ")."};
+  proposal_.next_steps.insert(proposal_.next_steps.begin(), check);
+  return {};
+}
+
+bool Recovery::IsAnotherClusterConfigured() const {
+  if (!options_.take_backup || options_.workload || !plan_ || !restore::StandsApart(*plan_))
+    return false;
+  const LiveView configured =
+      QueryCluster(etcd::OptionsOf(options_.cluster), env_.clock, env_.stop);
+  return std::ranges::none_of(participants_, [&](std::size_t i) {
+    const LiveMember* live = configured.Find(agents_->member(i).host_facts.value().member);
+    return live != nullptr && live->responds;
+  });
 }
 
 void Recovery::ResumeBackups() {
@@ -452,7 +507,8 @@ Status Recovery::Undo() {
                                           " shows how to proceed."}});
   }
   // Otherwise the newest backup would be that of the undone restore.
-  if (journal_.stage < Stage::kStarting || !options_.take_backup) return {};
+  if (journal_.stage < Stage::kStarting || !options_.take_backup || IsAnotherClusterConfigured())
+    return {};
   if (!works || !options_.take_backup().ok()) {
     proposal_.AddStep(
         "Take a backup once the cluster is healthy. Until then, \"latest\" may refer to the undone "
@@ -481,8 +537,9 @@ Status Recovery::Execute() {
     WARDEN_RETURN_IF_ERROR(RestoreAll());
     working = participants_.front();
   }
-  WARDEN_RETURN_IF_ERROR(TakeBackup(*agents_, working, options_, env_.progress.printer())
-                             .WithContext("the cluster is healthy, but the new backup failed"));
+  const auto take_backup = IsAnotherClusterConfigured() ? nullptr : options_.take_backup;
+  WARDEN_RETURN_IF_ERROR(TakeBackup(*agents_, working, take_backup, env_.progress.printer())
+                             .WithContext("etcd is running, but the new backup failed"));
   WARDEN_RETURN_IF_ERROR(CheckNoBlockers());
   return CheckNoProblemRemains(*agents_, working, env_);
 }

@@ -34,9 +34,7 @@ class Recovery {
   void ProposeRecovery();
   void ProposeUndo();
   const Proposal& proposal() const { return proposal_; }
-  Json ProposalJson() {
-    return ToJson(proposal_, agents_->survey(), decision_, env_.progress.printer());
-  }
+  Json ProposalJson();
 
   // Carries out the proposal. Even after a successful repair, it fails if blockers remain.
   Status Execute();
@@ -52,6 +50,8 @@ class Recovery {
   // Whether an undo has started but cannot finish because old data is missing.
   bool IsUndoStuck();
   Status ProposeContinuation();
+  // Runs the planner, and chooses the control plane's files for its plan.
+  Status PlanWithFiles();
   Status ProposeNewRecovery();
   // Builds the plan's journal in memory, and runs the preflight checks on the hosts.
   Status PreviewRestore();
@@ -61,6 +61,10 @@ class Recovery {
   void AddWorkloadNotes();
   Status CheckNothingHasChanged();
   Status RestoreAll();
+  // Changes the outcome unless every node's API server has served a Secret.
+  Status CheckKubernetes();
+  // Whether Options::take_backup would back up the source of a migration instead.
+  bool IsAnotherClusterConfigured() const;
   // After a restore from a destination: tells it about the new cluster, and adds the next step.
   void ResumeBackups();
   Status Undo();

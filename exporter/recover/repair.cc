@@ -201,11 +201,12 @@ Status CheckNoProblemRemains(AgentPool& agents, std::size_t member, const Env& e
                  again);
 }
 
-Status TakeBackup(AgentPool& agents, std::size_t member, const Options& options,
+Status TakeBackup(AgentPool& agents, std::size_t member,
+                  const std::function<Result<std::string>()>& take_backup,
                   const CommandPrinter& printer) {
   WARDEN_RETURN_IF_ERROR(agents.Begin("Take a backup"));
-  if (options.take_backup) {
-    const Result<std::string> id = options.take_backup();
+  if (take_backup) {
+    const Result<std::string> id = take_backup();
     if (id.status().code() == Code::kCancelled) return id.error();
     agents.Print(id.ok() ? "  backup " + *id
                          : "  RISK it was not saved to the backup directory: " +

@@ -23,8 +23,9 @@ Status AwaitMembers(AgentPool& agents, const Indexes& members, Milliseconds limi
 // such as an alarm, and no inspected host serves another cluster.
 Status CheckNoProblemRemains(AgentPool& agents, std::size_t member, const Env& env);
 
-// Calls Options::take_backup. If that is unset or fails, saves a snapshot on the member's host.
-Status TakeBackup(AgentPool& agents, std::size_t member, const Options& options,
+// Calls `take_backup`. If that is unset or fails, saves a snapshot on the member's host.
+Status TakeBackup(AgentPool& agents, std::size_t member,
+                  const std::function<Result<std::string>()>& take_backup,
                   const CommandPrinter& printer);
 
 }  // namespace warden::recover

@@ -6,7 +6,7 @@
 namespace warden::recover {
 
 std::string_view StepName(Step step) {
-  constexpr std::array<std::string_view, 34> kNames = {"identify",
+  constexpr std::array<std::string_view, 37> kNames = {"identify",
                                                        "open",
                                                        "ask",
                                                        "sample",
@@ -30,13 +30,16 @@ std::string_view StepName(Step step) {
                                                        "send-salvaged",
                                                        "salvage-database",
                                                        "send-snapshot",
+                                                       "read-api-server",
                                                        "preview-files",
                                                        "restore-files",
+                                                       "replace-files",
                                                        "preview",
                                                        "receive",
                                                        "record",
                                                        "advance",
                                                        "check",
+                                                       "check-api-server",
                                                        "preview-undo",
                                                        "undo",
                                                        "save"};

@@ -42,13 +42,16 @@ enum class Step : std::uint8_t {
   kSendSalvaged,      // sends the snapshot of kSalvage or kSalvagePages before its result
   kSalvageDatabase,   // the same from the database alone
   kSendSnapshot,      // the same from the running etcd
+  kReadApiServer,     // returns the FileTexts that machine::ReadApiServer needs
   kPreviewFiles,      // receives the control plane's files, and returns a FilesPreview
-  kRestoreFiles,      // receives and extracts them
+  kRestoreFiles,      // receives them, and extracts them on a node without data
+  kReplaceFiles,      // receives them, and replaces those of an earlier recovery
   kPreview,           // runs the preflight of the plan, without the snapshot
   kReceive,           // receives the snapshot, and runs the preflight of the plan
   kRecord,            // stores the journal
   kAdvance,           // runs `stage`
   kCheck,             // compares the cluster with the plan
+  kCheckApiServer,    // reads a Secret through the local API server, and returns an ApiServerResult
   kPreviewUndo,       // checks that the old data can be put back
   kUndo,              // runs `undo_stage`
   kSave,              // saves a snapshot of the cluster, and returns its path

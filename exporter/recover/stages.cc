@@ -128,7 +128,7 @@ Status RestoreCoordinator::Compare(const Indexes& members, const Journal& journa
 }
 
 Status RestoreCoordinator::Restore(const Indexes& members, const Decision& decision,
-                                   Journal journal) {
+                                   Journal& journal) {
   // A host that has rebooted since may be running its old member, or not running its new one.
   Stage first = journal.stage <= Stage::kSwapping ? Stage::kPrepared : Stage::kStarting;
   if (journal.stage == Stage::kDone) first = Stage::kDone;
@@ -156,7 +156,7 @@ Status RestoreCoordinator::Restore(const Indexes& members, const Decision& decis
     }
     return done;
   }
-  return Record(members, Stage::kDone, journal);
+  return {};
 }
 
 Status RestoreCoordinator::CheckUndo(const Indexes& members, const Journal& journal) {

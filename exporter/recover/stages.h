@@ -28,7 +28,11 @@ class RestoreCoordinator {
                     Journal& journal);
   // Runs the remaining stages. When resuming, it repeats some earlier ones, because a rebooted host
   // may have started its old etcd again.
-  Status Restore(const Indexes& members, const Decision& decision, Journal journal);
+  Status Restore(const Indexes& members, const Decision& decision, Journal& journal);
+  // Until this call, the next run continues the restore, and so repeats the checks that follow it.
+  Status Finish(const Indexes& members, Journal& journal) {
+    return Record(members, Stage::kDone, journal);
+  }
   // Changes nothing. Returns kFailedPrecondition if a host no longer has its old data.
   Status CheckUndo(const Indexes& members, const Journal& journal);
   // Puts the old data back. If that fails on any host after the restored cluster has been started,

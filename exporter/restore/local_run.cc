@@ -150,6 +150,8 @@ class LocalRun {
     }
     context_.env.progress.Step("done: " + run_.member +
                                " is running on the restored data; the old data was kept");
+    if (run_.plan.snapshot.holds_kubernetes)
+      context_.env.progress.Step("not checked: whether this node's API server can read Secrets");
     return {};
   }
 

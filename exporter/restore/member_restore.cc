@@ -7,6 +7,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/base/visible.h"
+#include "exporter/machine/api_server.h"
 #include "exporter/machine/kubeadm_checks.h"
 #include "exporter/machine/manual_node.h"
 #include "exporter/machine/preflight.h"
@@ -16,6 +17,7 @@
 #include "exporter/restore/run/down.h"
 #include "exporter/restore/run/preflight.h"
 #include "exporter/restore/run/succession.h"
+#include "exporter/snapshot/stored_file.h"
 
 namespace warden::restore {
 namespace {
@@ -179,6 +181,25 @@ Result<Journal> RestoreStopped(const RunOptions& options, const Env& env) {
   return member.journal;
 }
 
+// The plan may come from another host, whose CA and keys say nothing about this node's.
+Status CheckOwnApiServer(const RunOptions& run, const Files::Path& manifests, const Env& env) {
+  if (!run.plan.snapshot.holds_kubernetes) return {};
+  const machine::ApiServerFiles server =
+      machine::ReadApiServer(env.files, manifests / "kube-apiserver.yaml");
+  // An interrupted run must be able to finish.
+  WARDEN_ASSIGN_OR_RETURN(const std::optional<Journal> begun, FindBegun(env.files, run));
+  if (begun || !server.is_here) return {};
+  WARDEN_ASSIGN_OR_RETURN(const auto file, snapshot::OpenStoredFile(env.files, run.readable()));
+  WARDEN_ASSIGN_OR_RETURN(const auto keys,
+                          mvcc::KeySpace::Open(*file, run.plan.snapshot.database_bytes));
+  WARDEN_ASSIGN_OR_RETURN(
+      const auto needs, machine::FindApiServerNeeds(keys, run.plan.restored_revision(), env.stop));
+  WARDEN_ASSIGN_OR_RETURN(const auto overridden,
+                          machine::CheckApiServers({{run.member, server}}, needs, run.ignored));
+  for (const std::string& each : overridden) env.progress.Note("RISK " + each);
+  return {};
+}
+
 }  // namespace
 
 Status CheckOldMembersAreDown(const RunOptions& options, const Env& env) {
@@ -258,6 +279,8 @@ Result<Journal> MemberRestore::Execute() {
 Result<Journal> MemberRestore::ExecuteKubeadm(const LocalOptions& options,
                                               machine::NodeProbes& probes,
                                               decltype(LocalContext::ask) ask) {
+  if (const Status checked = CheckOwnApiServer(run_, options.manifests, env_); !checked.ok())
+    return Named(checked);
   Result<Journal> journal =
       RunLocally(run_, options, {.env = env_, .probes = probes, .ask = std::move(ask)});
   if (!journal.ok()) return Named(journal.error());

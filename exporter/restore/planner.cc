@@ -283,11 +283,10 @@ Status AddClients(const Files::Path& path, const PlanOptions& options,
   WARDEN_ASSIGN_OR_RETURN(const auto keys, mvcc::KeySpace::Open(*file, read.facts.database_bytes));
   const std::int64_t revision = read.moment ? read.moment->planned.revision : read.facts.revision;
   if (read.facts.holds_kubernetes) {
-    WARDEN_ASSIGN_OR_RETURN(const Findings needs,
-                            machine::CheckApiServer(api_server, keys, revision, env.stop));
-    // The first finding lists the files that the operator has to restore.
-    read.remarks.insert(read.remarks.end(), needs.begin() + (options.api_server ? 1 : 0),
-                        needs.end());
+    WARDEN_ASSIGN_OR_RETURN(const machine::ApiServerNeeds needs,
+                            machine::FindApiServerNeeds(keys, revision, env.stop));
+    std::ranges::move(machine::RemarkOnApiServer(api_server, needs),
+                      std::back_inserter(read.remarks));
   }
   if (!read.may_have_claims) return {};
   WARDEN_ASSIGN_OR_RETURN(const auto claims, mvcc::FindClaims(keys, revision, env.stop));
@@ -304,8 +303,7 @@ Result<Plan> CreatePlan(PlanOptions options, const Env& env) {
   if (assumes_data_dirs) cluster_options.data_dirs.usual = kUsualDataDir;
   // Read the host's files before dropping to the privileges of the backup directory's owner.
   const auto installed = machine::FindInstalled(env.files, machine::ThisMachine());
-  const machine::ApiServerFiles api_server =
-      options.api_server ? *options.api_server : machine::ReadApiServer(env.files);
+  const machine::ApiServerFiles api_server = machine::ReadApiServer(env.files);
   options.source.is_for_restore = true;
   options.source.is_preview = options.is_preview;
   WARDEN_ASSIGN_OR_RETURN(const recovery_point::RecoveryPoint point,

@@ -6,7 +6,6 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/base/result.h"
-#include "exporter/machine/api_server.h"
 #include "exporter/recovery_point/leaders.h"
 #include "exporter/recovery_point/recovery_point.h"
 #include "exporter/restore/run/down.h"
@@ -26,8 +25,6 @@ struct PlanOptions {
   recovery_point::LeaderPolicy leaders = recovery_point::LeaderPolicy::kLeaveOut;
   // Gets the verified, unpacked snapshot, which can be a scratch file that ends with the call.
   std::function<Status(const Files::Path& snapshot)> on_verified = {};
-  // The files that are restored with the snapshot. They are checked instead of this host's.
-  std::optional<machine::ApiServerFiles> api_server = {};
 };
 
 // Opens and verifies the snapshot, and makes the plan. It changes no cluster, but may fetch or

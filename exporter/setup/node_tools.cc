@@ -194,6 +194,8 @@ Status InstallLaunchers(Files& files, const NodeToolsOptions& options, const Fil
                                  ShellWord(bin.string()), kCommandVariable, quoted);
   if (const std::string in_pod = GetVariable(kPodCommandVariable); !in_pod.empty())
     body += fmt::format("export {}={}\n", kPodCommandVariable, ShellWord(in_pod));
+  if (!options.destination.empty())
+    body += fmt::format("export {}={}\n", kNodeDestinationVariable, ShellWord(options.destination));
   if (!is_static) body += fmt::format("export {}={}\n", kLauncherVariable, quoted);
   body += fmt::format("exec {} \"$@\"\n", ShellWord((bin / kWardenTool).string()));
   WARDEN_RETURN_IF_ERROR(UpdateNodeScript(files, launcher, body));

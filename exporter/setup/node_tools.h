@@ -9,6 +9,9 @@
 
 namespace warden::setup {
 
+// The launcher sets it to the destination of the chart, for hints.
+inline constexpr const char* kNodeDestinationVariable = "ETCD_WARDEN_NODE_DESTINATION";
+
 struct NodeToolsOptions {
   Files::Path directory;         // has the same absolute path on the node
   std::string destination = {};  // empty: backups stay on the nodes

@@ -82,6 +82,20 @@ class NodeTools(unittest.TestCase):
             self.assertEqual(2, done.returncode, done.stderr)
             self.assertIn(f"`{in_pod} {command}`", done.stderr)
 
+    def test_files_extract_is_referred_to_the_destination_and_not_to_the_pod(self) -> None:
+        installed = self.install(
+            "--destination=s3://bucket/prod",
+            PATH=os.environ["PATH"],
+            AWS_ENDPOINT_URL="http://127.0.0.1:1",
+            ETCD_WARDEN_POD_COMMAND="kubectl exec pod -- etcd-warden",
+        )
+        self.assertEqual(0, installed.returncode, installed.stderr)
+        output = f"--output={self.directory}/restored"
+        done = self.run_with({}, self.node / "etcd-warden", "files", "extract", output)
+        self.assertEqual(2, done.returncode, done.stderr)
+        self.assertIn("--destination s3://bucket/prod --key-file", done.stderr)
+        self.assertNotIn("kubectl", done.stderr)
+
     def test_a_restart_writes_nothing_and_an_upgrade_removes_only_the_old_tools(self) -> None:
         self.assertEqual(0, self.install().returncode)
         [old] = self.node.glob("tools-*")

@@ -12,6 +12,7 @@ import shlex
 import shutil
 import signal
 import unittest
+from datetime import UTC, datetime
 from pathlib import Path
 
 from harness.services import enter_namespaces
@@ -23,10 +24,11 @@ from lab.installation import Installation
 from lab.machine import START_LIMIT, Machine, Result, send
 from lab.sandbox import BIN, BRIDGE, NETWORK, TOP, run
 from lab.waiting import wait_until
-from long.sabotage.node_files import ENCRYPTION, NodeFiles
+from long.sabotage.node_files import ENCRYPTION, MANIFESTS, PKI, NodeFiles
 
 BUCKET = TOP / "bucket"
 KEY_FILE = TOP / "recovery.key"
+ARCHIVE = "/var/lib/etcd-warden/prod/archive"
 KUBELET_CONFIG = "/var/lib/kubelet/config.yaml"
 ENCRYPTION_CONFIG = """\
 apiVersion: apiserver.config.k8s.io/v1
@@ -121,6 +123,17 @@ class LostControlPlane(unittest.TestCase):
         self.keys = self.cluster.members[0].connect().state(0)
         return max(BUCKET.glob("prod/2*.json")).stem
 
+    def archive_one_moment(self) -> str:
+        """Runs the daemon until the destination's archive covers a time, and returns that time."""
+        host = self.hosts[0]
+        host.must("systemctl", "start", "etcd-warden")
+        wait_until(lambda: any(host.path(ARCHIVE).rglob("*.*")), START_LIMIT, "the archive begins")
+        time = datetime.now(UTC).isoformat()
+        status = ("etcd-warden", "snapshot", "status", "latest", f"--at-time={time}", *self.source)
+        wait_until(lambda: host.must(*status), START_LIMIT, "the time is uploaded", interval=3)
+        host.must("systemctl", "stop", "etcd-warden")
+        return time
+
     def recover(self, *flags: str, code: int = 0) -> Result:
         [command] = re.findall(r"(?m)^#   (etcd-warden .*)", KEY_FILE.read_text())
         result = self.hosts[0].run("env", f"--chdir={TOP}", *shlex.split(command), *flags)
@@ -140,15 +153,33 @@ class LostControlPlane(unittest.TestCase):
             wait_until(member.connect().revision, START_LIMIT, f"{host} responds")
             self.assertEqual(self.keys, member.connect().state(0), host)
             host.must("systemctl", "is-enabled", "kubelet")
-        self.assertIn("secrets", self.hosts[0].path("/run/kubectl.log").read_text())
+            requests = host.path("/run/kubectl.log").read_text()
+            self.assertRegex(requests, "--server=https://127.0.0.1:6443 .*secrets", host)
+
+    def serve_ssh(self) -> None:
+        for host in self.hosts[1:]:
+            host.spawn("/run/ssh.log", "ssh", "--serve", host.address)
+
+    def check_that_each_node_needs_the_key(self) -> None:
+        first, _, third = self.hosts
+        third.write(ENCRYPTION, ENCRYPTION_CONFIG % "other")
+        refused = self.recover("--yes", "--from=latest", code=1)
+        self.assertRegex(refused.err, f"(?s){third.name}: .*key old.*--ignore encryption")
+        self.assertNotIn(first.name, refused.err)
+        self.assertEqual([], list(first.path("/var/lib").glob("etcd*restore*")))
+
+        flags = ("--dry-run", "--from=latest", "--ignore=encryption", "-w=json")
+        risks = json.loads(self.recover(*flags).out)["risks"]
+        self.assertRegex("\n".join(risks), f"{third.name}: .*key old")
 
     def test_three_nodes(self) -> None:
         self.install(3)
         self.back_up()
+        self.serve_ssh()
+        self.check_that_each_node_needs_the_key()
         self.replace_nodes()
+        self.serve_ssh()
         _, second, third = self.hosts
-        for host in (second, third):
-            host.spawn("/run/ssh.log", "ssh", "--serve", host.address)
         second.write(KUBELET_CONFIG, "from the package")
 
         plan = json.loads(self.recover("--dry-run", "-w=json").out)
@@ -184,31 +215,69 @@ class LostControlPlane(unittest.TestCase):
             host.shell(f"cd {TOP}; {step['command']}")
         self.assert_recovered()
 
-    def test_one_node_gets_the_keys_of_an_earlier_backup(self) -> None:
+    def test_the_files_follow_the_state_of_each_attempt(self) -> None:
         self.install(1)
-        earlier, keys = self.back_up(), self.keys
+        [files] = self.files
+        states = {}
+
+        def back_up(name: str) -> str:
+            backup = self.back_up()
+            states[name] = (self.keys, dict(files.needed))
+            return f"--from={backup}"
+
+        def assert_has(name: str) -> None:
+            self.keys, files.needed = states[name]
+            self.assert_recovered()
+
+        back_up("old")
+        earlier = f"--at-time={self.archive_one_moment()}"
+        # These files fit the old data too, so only the time can tell them apart.
+        files.write(PKI / "sa.key", "renewed")
+        self.hosts[0].must("etcd-warden", "files", "seal")
+        self.hosts[0].must("etcd-warden", "backup", "copy")
         self.encrypt_with("new")
-        self.back_up()
-        self.keys, self.files[0].needed[ENCRYPTION] = keys, ENCRYPTION_CONFIG % "old"
+        later = back_up("new")
+        # As after `kubeadm reset` and `kubeadm init` with a newer etcd.
+        self.hosts[0].must("systemctl", "stop", "kubelet")
+        files.write(PKI / "ca.crt", credentials.SERVER_CERT.read_text())
+        pod = MANIFESTS / "etcd.yaml"
+        files.write(pod, files.needed[pod].replace("etcd:3.4", "etcd:3.5"))
+        self.hosts[0].must("etcd-warden", "files", "seal")
+        self.hosts[0].must("etcd-warden", "backup", "copy")
         self.replace_nodes()
         [host] = self.hosts
 
         write_script(host, "kubectl", "kill -KILL $PPID")
-        self.recover("--yes", f"--from={earlier}", code=1)
+        self.recover("--yes", earlier, code=1)
         # Each later run repeats the check, although etcd is healthy by now.
         write_script(host, "kubectl", 'case "$*" in *secrets*) exit 1; esac')
-        failed = self.recover("--yes", f"--from={earlier}", "--timeout=5s", code=1)
+        failed = self.recover("--yes", earlier, "--timeout=5s", code=1)
         self.assertIn("Secrets cannot be read", failed.err)
         write_script(host, "kubectl", KUBECTL)
-        self.recover("--yes", f"--from={earlier}")
-        self.assert_recovered()
+        self.assertIn("The cluster is healthy", self.recover("--yes", earlier).out)
+        assert_has("old")
 
         # There is no data to go back to, and the workers would trust an empty cluster.
         host.must("etcd-warden", "recover", "--undo", "--yes")
         self.assertTrue(is_kubelet_off(host))
         self.assertEqual([], list(host.path("/var/lib").glob("etcd/*")))
-        self.recover("--yes", f"--from={earlier}")
-        self.assert_recovered()
+        self.recover("--yes", later)
+        assert_has("new")
+
+        # Now the node is running, and the undo has data that needs its files back.
+        unchecked = self.recover("--yes", earlier, "--ignore=api-server").out
+        self.assertIn("not checked", unchecked)
+        self.assertNotIn("The cluster is healthy", unchecked)
+        assert_has("old")
+        host.must("etcd-warden", "recover", "--undo", "--yes")
+        assert_has("new")
+
+        # A manual restore checks the node on which it runs.
+        restore = ("etcd-warden", "restore")
+        host.must(*restore, "plan", "latest", earlier, *self.source, "--output=/root/plan")
+        refused = host.run(*restore, "run", "--plan=/root/plan", "--kubeadm", "--yes")
+        self.assertEqual((1, True), (refused.code, "--ignore encryption" in refused.err), refused)
+        assert_has("new")
 
     def test_a_node_is_recovered_after_kubeadm_reset(self) -> None:
         self.install(1)
@@ -229,6 +298,8 @@ class LostControlPlane(unittest.TestCase):
         mounted = Path("/var/log/audit")
         self.hosts[0].path(mounted).mkdir(parents=True)
         files.add_pod("auditor", mounted, "Directory")
+        server = "clusters: [{name: a, cluster: {server: 'https://cluster-endpoint:6443'}}]"
+        files.write(Path("/etc/kubernetes/admin.conf"), server)
         self.back_up()
         self.replace_nodes()
         [host] = self.hosts
@@ -249,10 +320,11 @@ class LostControlPlane(unittest.TestCase):
         host.must("hostname", "renamed")
         check_refusal("still has data", "rm -r /var/lib/etcd/member")
         check_refusal("move it away", f"rmdir {KUBELET_CONFIG}")
-        check_refusal("CA certificate of another cluster", "rm -r /etc/kubernetes")
         check_refusal("kubectl is not in PATH", "true")
         write_script(host, "kubectl", KUBECTL)
+        check_refusal("cluster-endpoint", f"echo {host.address} cluster-endpoint >>/etc/hosts")
         check_refusal(str(mounted), f"mkdir -p {mounted}")
+        check_refusal("CA certificate of another cluster", "rm -r /etc/kubernetes")
         check_refusal(f"set-hostname {name}", f"hostname {name}")
         self.recover("--dry-run")
         self.assert_untouched()

@@ -33,6 +33,7 @@ class RepairTest(ServiceTest):
         self.programs.mkdir()
         (self.programs / "etcd-warden").symlink_to(Path(BINARY).resolve())
         self.provide("ssh", LOCAL_SSH)
+        self.variables = {"PATH": f"{self.programs}:{STAND_INS}:{os.environ['PATH']}"}
         self.output = self.state.path / f"{self.id()}.txt"
 
     def provide(self, name: str, script: str) -> None:
@@ -59,7 +60,7 @@ class RepairTest(ServiceTest):
         with self.output.open("w") as output:
             return subprocess.Popen(
                 [BINARY, *words],
-                env=environment() | {"PATH": f"{self.programs}:{STAND_INS}:{os.environ['PATH']}"},
+                env=environment() | self.variables,
                 cwd=self.state.path,
                 stdin=stdin,
                 stdout=output,
@@ -126,6 +127,36 @@ class TwoClusters(RepairTest):
             self.assertIn("/after", found)
             self.assertNotIn("/stray", found)
             self.assertEqual(len(keys), found.count("/orders/"))
+
+
+class Migration(RepairTest):
+    def test_the_closing_steps_concern_the_new_cluster(self) -> None:
+        source = self.stop_at_the_end(self.make_cluster("source", Ports.pairs(range(22379, 22381))))
+        target = self.stop_at_the_end(self.make_cluster("target", Ports.pairs(range(22381, 22383))))
+        [old], [new] = source.members, target.members
+        new.name = "new-1"
+        for cluster, member in ((source, old), (target, new)):
+            name = member.name
+            self.install(member, f"--name={name}", f"--initial-cluster={name}={member.peer_url}")
+            systemctl("start", member)
+            wait_until(lambda own=cluster: own.etcdctl("get", "a") or True, 60, "etcd is healthy")
+        for number in range(3):
+            self.put(source, f"/orders/{number}", old)
+        # `restore run --all-members` has no --config.file.
+        self.variables["ETCD_WARDEN_CONFIG"] = str(self.configure(source, "source"))
+        self.warden("backup", "take")
+        members = f"--initial-cluster={new.name}={new.peer_url}"
+        self.warden("restore", "plan", "latest", members, "--output=/run/plan.json")
+
+        report = self.warden("restore", "run", "--plan=/run/plan.json", "--all-members", "--yes")
+
+        self.assertIn("/orders/2", target.etcdctl("get", "/orders/2"))
+        self.assertNotIn("may have been lost", report)
+        self.assertIn(f"{new.name}: saved ", report)
+        [undo] = re.findall(r"`etcd-warden (recover --undo[^`]*)`", report)
+        self.warden(*shlex.split(undo), "--yes")
+        self.assertEqual("", target.etcdctl("get", "/orders/2").strip())
+        self.assertIn("/orders/2", source.etcdctl("get", "/orders/2"))
 
 
 class Waits(RepairTest):

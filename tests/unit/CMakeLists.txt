@@ -261,6 +261,7 @@ warden_test(recover_test
   SOURCES recover/backup_setup_test.cc recover/compare_test.cc recover/daemon_store_test.cc
           recover/decide_test.cc recover/hosts_test.cc recover/link_test.cc recover/model_test.cc
           recover/proposal_test.cc recover/salvage_test.cc recover/unknown_test.cc recover/world.cc
+          recover/file_choice_test.cc
   DEPENDS warden_doctor warden_recover warden_test_databases)
 # The default tier plays a sample of the model's worlds, and the full tier all of them.
 warden_add_test(model.all_worlds COMMAND recover_test --gtest_filter=Model.*)

@@ -5,8 +5,11 @@
 #include <ostream>
 #include <string>
 
+#include "exporter/base/deployment.h"
+#include "exporter/base/environment.h"
 #include "exporter/base/host.h"
 #include "exporter/base/interruption.h"
+#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/cli/command.h"
@@ -15,7 +18,10 @@
 #include "exporter/cli/flags/source_flags.h"
 #include "exporter/host_files/extract.h"
 #include "exporter/host_files/repository.h"
+#include "exporter/recover/file_choice.h"
 #include "exporter/recovery_point/lookup.h"
+#include "exporter/recovery_point/recovery_point.h"
+#include "exporter/setup/node_tools.h"
 
 namespace warden::cli {
 namespace {
@@ -46,9 +52,12 @@ struct FilesExtractFlags {
   bool replaces = false;
 };
 
+using RepositoryUse =
+    std::function<Status(const host_files::Repository&, const config::ClusterConfig&, const Env&)>;
+
 // Runs `use` with the privileges of the backup directory's owner.
 Status WithFileRepository(Console& console, const FileVersionFlags& flags,
-                          const std::function<Status(const host_files::Repository&)>& use) {
+                          const RepositoryUse& use) {
   const Interruption interruption;
   CommandEnv command(console);
   WARDEN_ASSIGN_OR_RETURN(const BackupTarget target, LoadTarget(flags.config, console));
@@ -64,7 +73,7 @@ Status WithFileRepository(Console& console, const FileVersionFlags& flags,
                                    {command.env(interruption.token()), command.instruments()}));
   for (const Status& rejected : repository.stored().rejected)
     Note(console, "warning: ignoring " + rejected.message());
-  return use(repository);
+  return use(repository, *target.cluster, command.env(interruption.token()));
 }
 
 // A version without a list of manifests may be missing some without being marked incomplete.
@@ -90,22 +99,23 @@ std::string ShortVersionId(const offsite::FileVersion& version) {
 }
 
 Status ListFileVersions(Console& console, const FileVersionFlags& flags) {
-  return WithFileRepository(console, flags, [&](const host_files::Repository& repository) {
-    std::vector<Row> rows;
-    Json json = Json::array();
-    for (const std::string& host : repository.stored().Hosts()) {
-      for (const offsite::FileVersion& version : repository.stored().OfHost(host)) {
-        rows.push_back({ShortVersionId(version), host, FormatTime(version.since),
-                        std::to_string(version.file_count), FormatBytes(version.size_bytes),
-                        DescribeCompleteness(version)});
-        json.push_back(FileVersionToJson(version));
-      }
-    }
-    if (rows.empty()) Note(console, "no control plane files are stored");
-    Print(console, flags.format.format(), {"ID", "HOST", "SINCE", "FILES", "SIZE", "COMPLETE"},
-          rows, json);
-    return Status();
-  });
+  return WithFileRepository(
+      console, flags, [&](const host_files::Repository& repository, const auto&, const Env&) {
+        std::vector<Row> rows;
+        Json json = Json::array();
+        for (const std::string& host : repository.stored().Hosts()) {
+          for (const offsite::FileVersion& version : repository.stored().OfHost(host)) {
+            rows.push_back({ShortVersionId(version), host, FormatTime(version.since),
+                            std::to_string(version.file_count), FormatBytes(version.size_bytes),
+                            DescribeCompleteness(version)});
+            json.push_back(FileVersionToJson(version));
+          }
+        }
+        if (rows.empty()) Note(console, "no control plane files are stored");
+        Print(console, flags.format.format(), {"ID", "HOST", "SINCE", "FILES", "SIZE", "COMPLETE"},
+              rows, json);
+        return Status();
+      });
 }
 
 void ReportExtraction(Console& console, const FilesExtractFlags& flags,
@@ -138,9 +148,64 @@ void ReportExtraction(Console& console, const FilesExtractFlags& flags,
   for (const std::string& step : steps) Note(console, "next: " + step);
 }
 
+// Other commands of the node's launcher are referred to the pod, but the pod has neither the key
+// for the files nor write access to the node.
+Status CheckNodeHasSource(const ConfigFlags& config) {
+  PosixFiles files;
+  if (GetVariable(kCommandVariable).empty() || config.is_used() ||
+      !setup::FindConfigFile(files).empty()) {
+    return {};
+  }
+  const std::string url = GetVariable(setup::kNodeDestinationVariable);
+  return {Code::kInvalidArgument, "on a node, this command reads the files from the destination",
+          "export its credentials, and add `--destination " +
+              (url.empty() ? "URL" : ShellWord(url)) + " --key-file recovery.key`"};
+}
+
+Result<machine::ApiServerNeeds> FindNeedsOfState(const FilesExtractFlags& flags,
+                                                 const config::ClusterConfig& cluster,
+                                                 const Env& env) {
+  const std::string& backup = flags.query.backup;
+  const recovery_point::Request request{
+      .source = backup.empty() ? std::string(recovery_point::kLatest) : backup,
+      .target = {.time = flags.time},
+      .cluster = &cluster,
+      .destination = flags.source.destination,
+      .fetch = flags.identity.ForFetch(flags.source.unproven),
+      .opens_keys = true,
+      .source_flag = ""};
+  WARDEN_ASSIGN_OR_RETURN(auto point, recovery_point::Open(request, env));
+  WARDEN_ASSIGN_OR_RETURN(const std::int64_t revision, point.FindRevision(env));
+  WARDEN_RETURN_IF_ERROR(point.snapshot.value().CheckDigest());
+  return machine::FindApiServerNeeds(point.snapshot.value().keys(), revision, env.stop);
+}
+
+// Chooses among the host's versions as `recover` does. The files can be needed without the data,
+// and their key may not open it, so an unreadable state only causes a warning.
+Status MatchToState(const host_files::Repository& repository, const Files::Path& identity_file,
+                    const Result<machine::ApiServerNeeds>& needs,
+                    host_files::ChosenVersion& chosen) {
+  if (needs.status().code() == Code::kCancelled) return needs.error();
+  if (!needs.ok()) {
+    chosen.warnings.push_back("not checked whether the files fit the data: " +
+                              needs.error().cause());
+    return {};
+  }
+  const recover::FileChooser chooser{repository.stored(), [&](const offsite::FileVersion& each) {
+                                       return repository.Read(each, identity_file);
+                                     }};
+  WARDEN_ASSIGN_OR_RETURN(const recover::NodeFiles files,
+                          chooser.ChooseOfHost(chosen.version.host, chosen.version.since, *needs));
+  if (files.chosen.version.id != chosen.version.id) chosen = files.chosen;
+  for (const machine::FileMismatch& each : machine::CompareWithSnapshot(files.api_server, *needs))
+    chosen.warnings.push_back(each.cause);
+  return {};
+}
+
 Status ExtractFileVersion(Console& console, const FilesExtractFlags& flags) {
   if (flags.output.empty())
     return {Code::kInvalidArgument, "--output is empty", "specify a directory"};
+  WARDEN_RETURN_IF_ERROR(CheckNodeHasSource(flags.source.config));
   host_files::VersionQuery query = flags.query;
   if (query.host.empty()) query.host = HostName();
   if (query.backup == recovery_point::kLatest) query.backup.clear();
@@ -152,8 +217,16 @@ Status ExtractFileVersion(Console& console, const FilesExtractFlags& flags) {
 
   host_files::ChosenVersion chosen;
   host_files::VersionContents contents;
-  const auto read = [&](const host_files::Repository& repository) -> Status {
+  const auto read = [&](const host_files::Repository& repository,
+                        const config::ClusterConfig& cluster, const Env& env) -> Status {
     WARDEN_ASSIGN_OR_RETURN(chosen, repository.Choose(query));
+    // The data is downloaded only if there is an earlier version to choose instead.
+    const bool is_first =
+        repository.stored().OfHost(chosen.version.host).front().id == chosen.version.id;
+    if ((query.time || !query.backup.empty()) && !is_first) {
+      WARDEN_RETURN_IF_ERROR(MatchToState(repository, flags.identity.file(),
+                                          FindNeedsOfState(flags, cluster, env), chosen));
+    }
     WARDEN_ASSIGN_OR_RETURN(contents, repository.Read(chosen.version, flags.identity.file()));
     return {};
   };

@@ -24,7 +24,7 @@ namespace {
 
 constexpr const char* kIgnoredChecks =
     "cluster, data-dir, log, peers-down, space, flags, force-new-cluster, version, "
-    "peer-certificate, address";
+    "peer-certificate, address, ca, encryption, api-server";
 
 struct RestoreRunFlags {
   PlanFlags make;

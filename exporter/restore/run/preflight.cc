@@ -10,6 +10,7 @@
 #include "exporter/base/record_store.h"
 #include "exporter/base/text.h"
 #include "exporter/datadir/wal.h"
+#include "exporter/machine/api_server.h"
 #include "exporter/machine/preflight.h"
 #include "exporter/mvcc/key_space.h"
 
@@ -284,7 +285,9 @@ Result<bool> HasOthers(Files& files, const MemberDirectories& place, bool is_the
 
 bool CanBeIgnored(std::string_view check) {
   return check == kOtherCluster || check == kDataElsewhere || check == kLogElsewhere ||
-         check == kPeersDown || check == machine::kSpaceCheck || machine::IsStartCheck(check);
+         check == kPeersDown || check == machine::kSpaceCheck || machine::IsStartCheck(check) ||
+         check == machine::kCaCheck || check == machine::kEncryptionCheck ||
+         check == machine::kApiServerCheck;
 }
 
 Result<OldCluster> ReadOldCluster(Files& files, const Path& data_dir) {

@@ -48,7 +48,8 @@ class SingleNode(LostCluster):
         self.create_secret("second")
         self.await_upload()
         mismatch = self.node.run("etcd-warden", "recover", "--dry-run", f"--from={before_rotation}")
-        expect(f"{mismatch} leads to the old keys", True, "files extract" in mismatch.out)
+        is_refused = mismatch.code == 1 and "--ignore encryption" in mismatch.err
+        expect(f"{mismatch} refuses a node without the old key", True, is_refused)
 
         kubelet = self.worker.find("kubelet")
         self.destroy_control_plane()

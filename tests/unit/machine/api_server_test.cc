@@ -38,9 +38,10 @@ class ApiServerTest : public ::testing::Test {
   std::string FindingsText(Severity severity, const std::string& manifest = "pod.yaml") {
     const testing::MemoryFile file(testing::BoltFile(buckets_, {}).bytes());
     const auto keys = mvcc::KeySpace::Open(file, file.size());
-    const auto found = CheckApiServer(ReadApiServer(files_, dir_ / manifest), *keys, newest_, {});
+    const auto needs = FindApiServerNeeds(*keys, newest_, {});
     std::string text;
-    for (const Finding& each : *found) text += each.severity == severity ? each.found + "\n" : "";
+    for (const Finding& each : RemarkOnApiServer(ReadApiServer(files_, dir_ / manifest), *needs))
+      text += each.severity == severity ? each.found + "\n" : "";
     return text;
   }
   static void ExpectPart(const std::string& text, const std::string& part) {
@@ -89,6 +90,62 @@ TEST_F(ApiServerTest, WarnsOfAnotherCertificateAuthority) {
   dir_.Write("ca.crt", "");
   ExpectPart(FindingsText(Severity::kWarning), "ca.crt");
   EXPECT_NE(FindingsText(Severity::kWarning), foreign);
+}
+
+TEST_F(ApiServerTest, ComparesTheWholeCertificateAndAcceptsABundle) {
+  const std::string begin = "-----BEGIN CERTIFICATE-----\n";
+  dir_.Write("ca.crt", begin + "first\nanother key\n");
+  ExpectPart(FindingsText(Severity::kWarning), "ca.crt");
+  dir_.Write("ca.crt", begin + "second\n-----END CERTIFICATE-----\n" + begin + "first\n");
+  EXPECT_EQ(FindingsText(Severity::kWarning), "");
+}
+
+TEST_F(ApiServerTest, UnencryptedSecretsNeedTheIdentityProvider) {
+  Write("/registry/secrets/shop/db", "k8s plain");
+  ExpectPart(FindingsText(Severity::kWarning), "identity");
+  dir_.Write("keys.yaml", "resources: [{resources: [secrets], providers: [{identity: {}}]}]");
+  EXPECT_EQ(FindingsText(Severity::kWarning), "");
+}
+
+ApiServerFiles NodeWith(const std::string& ca, const std::string& providers,
+                        const std::string& etcd_ca = "etcd") {
+  const std::string begin = "-----BEGIN CERTIFICATE-----\n";
+  return {.is_here = true,
+          .ca_file = "ca.crt",
+          .encryption_file = "keys.yaml",
+          .ca = begin + ca,
+          .keys = kubernetes::EncryptionKeys::Parse(
+              "resources: [{resources: [secrets], providers: [" + providers + "]}]", "keys.yaml"),
+          .etcd_ca_file = "etcd/ca.crt",
+          .etcd_ca = begin + etcd_ca};
+}
+
+TEST(ApiServersTest, NamesOnlyTheNodesThatDoNotFitUnlessTheirCheckIsIgnored) {
+  const ApiServerNeeds needs{.published_ca = "ours",
+                             .samples = {{"/registry/secrets/a/b", "k8s:enc:kms:v1:old:x"}}};
+  const std::map<std::string, ApiServerFiles> nodes = {
+      {"node-1", NodeWith("ours", "{kms: {name: old}}")},
+      {"node-2", NodeWith("ours", "{kms: {name: new}}")},
+      {"node-3", NodeWith("theirs", "{kms: {name: old}}")}};
+
+  const std::string refusal = CheckApiServers(nodes, needs, {}).status().message();
+  EXPECT_TRUE(testing::HasParts(refusal, {"node-2", "node-3", "--ignore ca,encryption"}));
+  EXPECT_EQ(refusal.find("node-1"), std::string::npos) << refusal;
+  EXPECT_FALSE(CheckApiServers(nodes, needs, {"ca"}).ok());
+  EXPECT_EQ(CheckApiServers(nodes, needs, {"ca", "encryption"})->size(), 2);
+}
+
+TEST(ApiServersTest, ComparesTheNodesWithEachOtherWhereTheSnapshotShowsNothing) {
+  const std::string one = "{kms: {name: one}}";
+  const std::string two = "{kms: {name: two}}";
+  const auto agrees = [&](const ApiServerFiles& other) {
+    return CheckApiServers({{"a", NodeWith("ours", one)}, {"b", other}}, {}, {}).ok();
+  };
+  EXPECT_TRUE(agrees(NodeWith("ours", one + "," + two))) << "the first step of a rotation";
+  EXPECT_FALSE(agrees(NodeWith("ours", two + "," + one)));
+  EXPECT_FALSE(agrees(NodeWith("ours", "{identity: {}}," + one)));
+  EXPECT_FALSE(agrees(NodeWith("theirs", one)));
+  EXPECT_FALSE(agrees(NodeWith("ours", one, "other")));
 }
 
 }  // namespace

@@ -172,7 +172,7 @@ TEST_F(HostsTest, ARestoreAtNewAddressesSaysHowToResumeTheBackups) {
     plan.snapshot.members.emplace_back().peer_urls = {"http://old:2380"};
     plan.cluster.members.emplace_back().peer_urls = {new_url};
     Proposal proposal;
-    AddPlan(plan, proposal);
+    AddPlan({}, plan, proposal);
     return std::ranges::any_of(proposal.next_steps, [](const NextStep& each) {
       return each.text.Format().find("backup adopt") != std::string::npos;
     });
