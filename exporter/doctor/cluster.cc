@@ -280,10 +280,11 @@ Findings CheckRights(const ClusterFacts& facts, const std::optional<Status>& sna
     right.found = "snapshot permission verified";
   } else {
     right.severity = facts.config.backup ? Severity::kError : Severity::kNote;
-    right.found = snapshot->message();
+    right.found = may_not_take ? snapshot->cause() : snapshot->message();
     right.advice = may_not_take ? "only users with the root role can take snapshots; set separate "
                                   "users with `auth: {monitor: {...}, backup: {...}}`"
                                 : "check the member's log, and try again";
+    if (may_not_take && !snapshot->remedy().empty()) right.advice = snapshot->remedy();
   }
   checks.push_back(std::move(right));
   return checks;

@@ -71,7 +71,8 @@ std::optional<Status> TrySnapshot(etcd::Cluster& cluster, const etcd::ClusterVie
       });
   if (began || !error) return Status();
   // Some versions refuse with a code that says nothing.
-  if (etcd::IsRefusal(*error)) return Status(Code::kPermissionDenied, error->message);
+  if (etcd::IsRefusal(*error))
+    return Status(Code::kPermissionDenied, error->message, error->remedy);
   return etcd::ToStatus(*error);
 }
 

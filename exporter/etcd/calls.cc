@@ -57,8 +57,23 @@ Status EndAuthenticate(Connections& connections, TokenCache& tokens, Connection&
     connections.memory().SawAuthentication(false);
     return {};
   }
-  tokens.Failed();
+  // adapter: etcd uses the same code for a wrong password and for other invalid requests.
+  const bool is_rejected =
+      answer.error().cause().find("authentication failed") != std::string::npos;
+  tokens.Failed(is_rejected ? answer.error() : Status());
   return answer.error().WithContext(what);
+}
+
+void ExplainRefusal(const TokenCache& tokens, const std::string& why, RpcError& refusal) {
+  const Status rejection = tokens.rejection();
+  if (rejection.ok()) {
+    refusal.message += " (" + why + ")";
+    return;
+  }
+  refusal = {.reason = Reason::kUnauthenticated,
+             .code = Code::kUnauthenticated,
+             .message = "etcd rejected the user name or password (" + rejection.cause() + ")",
+             .remedy = "correct them in the `auth` section of the configuration, or in --user"};
 }
 
 std::optional<Milliseconds> PauseBeforeRepeat(const TokenCache& tokens, const RpcError& error,
@@ -81,7 +96,7 @@ bool Retries::Again(const Token& sent, RpcError& error) {
   renewed_ = true;
   repeats_ = 0;
   const Status renewed = RenewToken(sent);
-  if (!renewed.ok()) error.message += " (" + renewed.message() + ")";
+  if (!renewed.ok()) ExplainRefusal(tokens_, renewed.message(), error);
   return renewed.ok();
 }
 

@@ -33,6 +33,10 @@ Result<etcdserverpb::AuthenticateRequest> MakeAuthenticateRequest(const config::
 Status EndAuthenticate(Connections& connections, TokenCache& tokens, Connection& connection,
                        const Result<etcdserverpb::AuthenticateResponse>& answer);
 
+// Adds to a refusal `why` no token could be fetched. After a rejected login, it replaces the
+// refusal, because etcd then complains about an empty user name, which hides the cause.
+void ExplainRefusal(const TokenCache& tokens, const std::string& why, RpcError& refusal);
+
 // How long to wait before a call that failed, having carried `sent`, is made again as it was: after
 // a change of the leader, or with a token so new that the member may not have it yet. nullopt: it
 // is not, or was `repeats` times already.

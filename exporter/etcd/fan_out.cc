@@ -226,9 +226,9 @@ void FanOut::Ask(std::size_t index, Request request, Method method, Answered ans
       const CallKind again{.may_authenticate = false};
       OnRefused(
           index, token.generation, [retry, again] { retry(again); },
-          [failed, error, trip](const std::string& why) {
+          [this, failed, error, trip](const std::string& why) {
             RpcError explained = error;
-            explained.message += " (" + why + ")";
+            ExplainRefusal(connections_->tokens(), why, explained);
             failed(explained, trip);
           });
     }

@@ -101,6 +101,8 @@ void FanOut::OnRefused(std::size_t index, std::uint64_t generation, const Retry&
     case TokenCache::Advice::kRetry:
       return retry();
     case TokenCache::Advice::kGiveUp:
+      if (const Status rejection = connections_->tokens().rejection(); !rejection.ok())
+        explain(rejection.message());
       return;
     case TokenCache::Advice::kAuthenticate:
       return SendAuthenticate(index);

@@ -62,12 +62,14 @@ void TokenCache::Stored(std::string token) {
       .text = std::move(token), .generation = token_.generation + 1, .fetched = clock_.Steady()};
   authenticating_ = false;
   not_before_.reset();
+  rejection_ = {};
   attempt_ended_.NotifyAll();
 }
 
 void TokenCache::NotNeeded() {
   MutexLock lock(mutex_);
   token_ = {.text = {}, .generation = token_.generation + 1, .fetched = {}};
+  rejection_ = {};
   authenticating_ = false;
   attempt_ended_.NotifyAll();
 }
@@ -79,8 +81,14 @@ bool TokenCache::Drop(std::uint64_t generation) {
   return true;
 }
 
-void TokenCache::Failed() {
+Status TokenCache::rejection() const {
   MutexLock lock(mutex_);
+  return rejection_;
+}
+
+void TokenCache::Failed(Status rejection) {
+  MutexLock lock(mutex_);
+  rejection_ = std::move(rejection);
   authenticating_ = false;
   not_before_ = clock_.Steady() + kPauseAfterFailure;
   attempt_ended_.NotifyAll();

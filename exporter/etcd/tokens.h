@@ -56,7 +56,8 @@ class TokenCache {
   Advice RefusedWaiting(std::uint64_t generation, SteadyTime at) WARDEN_EXCLUDES(mutex_);
   void Sent() const;
   void Stored(std::string token) WARDEN_EXCLUDES(mutex_);
-  void Failed() WARDEN_EXCLUDES(mutex_);
+  // `rejection` is set if etcd has rejected the user name or the password.
+  void Failed(Status rejection = {}) WARDEN_EXCLUDES(mutex_);
   // In place of the last two: etcd says that it asks for no user, and calls go without a token.
   void NotNeeded() WARDEN_EXCLUDES(mutex_);
 
@@ -64,6 +65,9 @@ class TokenCache {
   // cluster, or from before a restore, is never refused but makes calls hang, since the server
   // waits for the raft index at which it was made.
   bool Drop(std::uint64_t generation) WARDEN_EXCLUDES(mutex_);
+
+  // An error if etcd rejected the credentials in the last attempt.
+  Status rejection() const WARDEN_EXCLUDES(mutex_);
 
   // Set unless there are no credentials.
   const std::optional<config::AuthConfig>& auth() const { return auth_; }
@@ -79,6 +83,7 @@ class TokenCache {
   Token token_ WARDEN_GUARDED_BY(mutex_);
   bool authenticating_ WARDEN_GUARDED_BY(mutex_) = false;
   std::optional<SteadyTime> not_before_ WARDEN_GUARDED_BY(mutex_);
+  Status rejection_ WARDEN_GUARDED_BY(mutex_);
 };
 
 }  // namespace warden::etcd

@@ -82,7 +82,7 @@ std::optional<TakeError> Stream(const Context& context, const Deadline& deadline
     context.env.log.Log(
         LogLevel::kInfo, "snapshot stream failed",
         {{"etcd_endpoint", taken.source.endpoint.url}, {"error", etcd::Detailed(*error)}});
-    if (stage == Stage::kAuth) {
+    if (stage == Stage::kAuth && status.remedy().empty()) {
       status = status.AndRemedy(
           "only a user with the root role can take snapshots: set auth.backup in the "
           "configuration, or --user on the command line");

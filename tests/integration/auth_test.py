@@ -66,6 +66,12 @@ class WrongPassword(AuthTest):
         job = self.backup_job(warden)
         self.assertEqual("failed", job["state"], job)
         self.assertRegex(job["error"], "authentication failed|invalid user ID or password")
+        self.assertIn("rejected the user name or password", job["error"])
+        self.assertNotRegex(job["error"], "user name is empty|root role")
+        # The second call falls into the pause after a failed login.
+        done = self.command.run("doctor", f"--config.file={self.state / 'wrong.yaml'}")
+        self.assertIn("rejected the user name or password", done.stdout)
+        self.assertNotRegex(done.stdout, "user name is empty|root role can take")
         self.assertEqual([], warden.backups())
         self.assertEqual([], list((self.state / "wrong.backups").glob("*.db*")))
         self.assertEqual(1, warden.page().value("backup_failures_total", stage="auth"))

@@ -342,6 +342,7 @@ TEST_F(Snapshot, SaysWhyItCouldNotAuthenticate) {
   EXPECT_EQ(status.message().find("warden"), std::string::npos) << "anybody may read this";
   EXPECT_TRUE(testing::HasParts(status.message(), {"etcdserver: authentication failed"}));
   EXPECT_EQ(member_.Count(Rpc::kSnapshot), 1);
+  EXPECT_EQ(status.message().find("user name is empty"), std::string::npos);
 }
 
 TEST_F(Snapshot, NeedsAPasswordThatCanBeRead) {
