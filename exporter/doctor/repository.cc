@@ -7,11 +7,33 @@
 #include "exporter/base/host.h"
 #include "exporter/base/text.h"
 #include "exporter/doctor/directory_access.h"
+#include "exporter/metrics/instruments.h"
 #include "exporter/offsite/abilities.h"
 #include "exporter/offsite/destination.h"
+#include "exporter/offsite/hosts.h"
 #include "exporter/offsite/inspect.h"
+#include "exporter/offsite/round.h"
 
 namespace warden::doctor {
+namespace {
+
+// Counts the copies that no host is responsible for. The host records come from the destination,
+// because the daemon may not have seen a new replica yet.
+Result<std::size_t> CountOrphanedCopies(const offsite::CopySource& source,
+                                        const config::DestinationConfig& destination, Files& files,
+                                        const Deadline& deadline) {
+  metrics::Instruments instruments;
+  WARDEN_ASSIGN_OR_RETURN(
+      const offsite::Round round,
+      offsite::ReadDestination(source, destination, {}, {{.files = files}, instruments}, deadline));
+  return static_cast<std::size_t>(std::ranges::count_if(round.copies, [&](const auto& copy) {
+    const auto& [id, brief] = copy;
+    return round.CheckListed(brief).ok() && !round.claims.Has(id) &&
+           round.hosts->FindOther(&offsite::HostRecord::uploaded, id) == nullptr;
+  }));
+}
+
+}  // namespace
 
 Findings CheckRepository(const config::ClusterConfig& cluster,
                          const config::DestinationConfig& destination,
@@ -67,12 +89,18 @@ Findings CheckRepository(const config::ClusterConfig& cluster,
     checks.push_back(finding(Severity::kError, inspection.error().message(),
                              "until then, it is unknown which copies the destination has"));
   }
+  std::size_t orphans = 0;
   if (inspection.ok() && inspection->unclaimed > 0 && destination.retention) {
-    checks.push_back(finding(Severity::kNote,
-                             "retention does not apply to " +
-                                 offsite::CountCopies(inspection->unclaimed) + " from another host",
-                             Remedy("if that host is gone and this cluster has its data, run ",
-                                    {"backup rebuild", {"--destination", destination.name}})));
+    orphans = CountOrphanedCopies(source, destination, files, deadline)
+                  .IgnoreError("without the host records, the note could be wrong")
+                  .value_or(0);
+  }
+  if (orphans > 0) {
+    checks.push_back(finding(
+        Severity::kNote,
+        "retention does not apply to " + offsite::CountCopies(orphans) + " from another host",
+        Remedy("if that host is gone and this cluster has its data, run ",
+               {"backup rebuild", {"--destination", destination.name}})));
   }
   if (!inspection.ok() || inspection->faults.empty()) return checks;
   const offsite::CopyFault& newest = inspection->faults.front();

@@ -66,7 +66,7 @@ std::string DescribeCopies(const offsite::DestinationSubject& destination,
   std::string recovery =
       until ? "recoverable to " + Relative(std::min(*until, now), now) : "no recovery point";
   if (!destination.is_known()) recovery = "recovery point unknown (not listed)";
-  if (const std::size_t others = destination.ledger.other_hosts.size(); others > 0)
+  if (const std::uint64_t others = destination.ledger.running_peers; others > 0)
     recovery += "; shared by " + Count(others + 1, "host");
   return fmt::format("{}: {}, latest {}; {}{}", destination.name, Count(copies.size(), "backup"),
                      Relative(destination.NewestCopy().value_or(copies.front().created), now),

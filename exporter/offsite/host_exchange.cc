@@ -79,6 +79,31 @@ Status UpdateOtherHost(Round& round, const std::string& id, std::int64_t sequenc
   return {};
 }
 
+// The host table is stored under the destination's name. After the destination was renamed, this
+// host continues the record that it published under the old name, so that it does not count twice.
+Status ResumeRenamedRecord(Round& round) {
+  HostTable& hosts = *round.hosts;
+  if (!hosts.own.id.empty() || hosts.listed.empty()) return {};
+  const Files::Path directory = round.directory() / backup::kClaimsName;
+  WARDEN_ASSIGN_OR_RETURN(const auto entries, IfPresent(round.files().ListNames(directory)));
+  for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
+    const Files::Path name = entry.name;
+    if (name.extension() != ".hosts" || name.stem() == round.config().name) continue;
+    WARDEN_ASSIGN_OR_RETURN(const HostTable renamed,
+                            HostTable::Load(round.files(), round.directory(), name.stem()));
+    if (!hosts.listed.contains(renamed.own.FileName())) continue;
+    const std::set<std::string>& uploaded = renamed.own.record.uploaded;
+    round.claims.uploaded.insert(uploaded.begin(), uploaded.end());
+    WARDEN_RETURN_IF_ERROR(round.store.SaveClaims(round.claims));
+    hosts.own = renamed.own;
+    hosts.renewed = renamed.renewed;
+    std::erase_if(hosts.others, [&](const KnownHost& each) { return each.id == hosts.own.id; });
+    WARDEN_RETURN_IF_ERROR(SaveHostTable(round));
+    return round.files().Remove(directory / name);
+  }
+  return {};
+}
+
 // kNotFound: a host has replaced its record since the listing.
 Status ListHostRecords(Round& round, bool holds_lock) {
   HostTable& hosts = *round.hosts;
@@ -92,6 +117,7 @@ Status ListHostRecords(Round& round, bool holds_lock) {
     hosts.listed.insert(file.name);
     sequences[host->id] = std::max(sequences[host->id], host->sequence);
   }
+  if (holds_lock) WARDEN_RETURN_IF_ERROR(ResumeRenamedRecord(round));
   // Without the lock, the daemon may have published since the table was loaded.
   const auto own = sequences.find(hosts.own.id);
   if (holds_lock && own != sequences.end() && own->second > hosts.own.sequence) {
@@ -139,11 +165,15 @@ Status DropPrunedCopies(Round& round, bool updates_cache) {
 void SummarizeOtherHosts(const HostTable& hosts, Ledger& ledger) {
   ledger.other_hosts.clear();
   ledger.lost_by_others.clear();
+  // A host that gets a new disk, or is rolled back, publishes a new record under the same name.
+  std::set<std::string> running = {HostName()};
   for (const KnownHost& host : hosts.others) {
     if (hosts.IsRetired(host) || host.record.name.empty()) continue;
     ledger.other_hosts.push_back(host.record.name);
+    if (!hosts.IsStopped(host)) running.insert(host.record.name);
     for (const std::string& id : host.record.lost) ledger.lost_by_others[id] = host.record.name;
   }
+  ledger.running_peers = running.size() - 1;
 }
 
 Names ListRecentDeletions(const Round& round, const std::set<std::string>& to_delete) {

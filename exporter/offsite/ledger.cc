@@ -38,6 +38,7 @@ void Ledger::ListFields(RecordFields& fields) {
   fields("skipped", skipped);
   fields("other_hosts", other_hosts, Presence::kOptional);
   fields("lost_by_others", lost_by_others, Presence::kOptional);
+  fields("running_peers", running_peers, Presence::kOptional);
 }
 
 }  // namespace warden::offsite

@@ -28,6 +28,7 @@ struct Ledger {
   // The names of the active hosts that share the destination, and which has lost which copy.
   std::vector<std::string> other_hosts = {};
   std::map<std::string, std::string> lost_by_others = {};
+  std::uint64_t running_peers = 0;  // the other host names whose records are still being renewed
 
   void Learn(const DestinationRecords& records, const backup::Brief& copy);
   // Returns the copy with its current pins and quarantine state.

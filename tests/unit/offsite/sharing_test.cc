@@ -347,6 +347,24 @@ TEST_F(SharingTest, AClonedHostsCopiesDoNotCount) {
   EXPECT_EQ(ListObjects("meta/hosts/").size(), 2U);
 }
 
+TEST_F(SharingTest, EarlierDisksOfAHostAreNotCountedAsPeers) {
+  Upload("first disk");
+  Upload("second disk");
+  const Ledger ledger = TheStore().ReadLedger();
+  EXPECT_EQ(ledger.other_hosts.size(), 1U);
+  EXPECT_EQ(ledger.running_peers, 0U) << "both records have this host's name";
+}
+
+TEST_F(SharingTest, ARenamedDestinationKeepsItsRecordAndItsCopies) {
+  const Ids before = {Upload("a"), Upload("a")};
+  destination_.name = "renamed";
+  const Ids after = {Upload("a"), Upload("a")};
+  EXPECT_EQ(ListObjects("meta/hosts/").size(), 1U);
+  EXPECT_EQ(DestinationStore(posix_, source_.directory, "renamed").ReadLedger().other_hosts, Ids());
+  for (const std::string& id : before) EXPECT_FALSE(Has(id)) << "retention still applies to it";
+  for (const std::string& id : after) EXPECT_TRUE(Has(id));
+}
+
 TEST_F(SharingTest, AVanishedOrDamagedRecordReleasesNothing) {
   const std::string first = Upload("a");
   UploadMany("b");
