@@ -14,6 +14,7 @@
 #include "exporter/backup/local_forms.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/backup/summary_cache.h"
+#include "exporter/base/sha256.h"
 #include "exporter/base/temporary_directory.h"
 #include "exporter/base/text.h"
 #include "exporter/disk/reservation.h"
@@ -104,6 +105,36 @@ Status StreamCopy(const backup::StoredForm& stored, const config::DestinationCon
   };
   WARDEN_RETURN_IF_ERROR(MakeRclone(destination).Stream(stored.file, deadline, count));
   return received == stored.size_bytes ? unpacked : wrong_size("smaller");
+}
+
+struct CopyLayers {
+  bool is_compressed = false;
+  bool is_encrypted = false;
+};
+
+// A copy has the name of the snapshot, followed by the suffixes of the packing.
+Result<CopyLayers> FindCopyLayers(const backup::Manifest& copy) {
+  const std::string& name = copy.stored->file;
+  const std::string suffix = name.substr(std::min(copy.file.size(), name.size()));
+  const CopyLayers layers{.is_compressed = suffix == ".zst" || suffix == ".zst.age",
+                          .is_encrypted = suffix == ".age" || suffix == ".zst.age"};
+  const bool is_known = suffix.empty() || layers.is_compressed || layers.is_encrypted;
+  if (name.starts_with(copy.file) && is_known) return layers;
+  return Status(Code::kInvalidArgument,
+                "the manifest of the copy has an invalid file name: " + name);
+}
+
+Status StreamDecrypted(const backup::Manifest& copy, const CopyLayers& layers,
+                       const config::DestinationConfig& destination, const FetchOptions& options,
+                       const Deadline& deadline, const Sink& sink) {
+  const ByteProgress progress = options.Measure("backup " + copy.id);
+  const auto download = [&](const Sink& received) {
+    return StreamCopy(*copy.stored, destination, progress, deadline, received);
+  };
+  if (!layers.is_encrypted) return download(sink);
+  return HandOff(download, [&](const Source& encrypted) {
+    return DecryptWithAge(options.identity_file, encrypted, sink, deadline);
+  });
 }
 
 // What only a destination has told is not believed further than it was verified here.
@@ -306,23 +337,9 @@ Result<backup::Manifest> PublishFetched(const CopySource& source, backup::Manife
 Status DownloadCopy(Files& files, const backup::Manifest& copy,
                     const config::DestinationConfig& destination, const FetchOptions& options,
                     const Files::Path& to, const Deadline& deadline, const Sink& observe) {
-  // The name is that of the snapshot, followed by the suffixes of the packing.
-  const std::string& name = copy.stored->file;
-  const std::string suffix = name.substr(std::min(copy.file.size(), name.size()));
-  const bool is_compressed = suffix == ".zst" || suffix == ".zst.age";
-  const bool is_encrypted = suffix == ".age" || suffix == ".zst.age";
-  if (!name.starts_with(copy.file) || (!suffix.empty() && !is_compressed && !is_encrypted)) {
-    return {Code::kInvalidArgument, "the manifest of the copy has an invalid file name: " + name};
-  }
-  const ByteProgress progress = options.Measure("backup " + copy.id);
-  const auto download = [&](const Sink& sink) {
-    return StreamCopy(*copy.stored, destination, progress, deadline, sink);
-  };
+  WARDEN_ASSIGN_OR_RETURN(const CopyLayers layers, FindCopyLayers(copy));
   const auto feed = [&](const Sink& sink) {
-    if (!is_encrypted) return download(sink);
-    return HandOff(download, [&](const Source& encrypted) {
-      return DecryptWithAge(options.identity_file, encrypted, sink, deadline);
-    });
+    return StreamDecrypted(copy, layers, destination, options, deadline, sink);
   };
   // UnpackStream's own limit would report an oversized copy as a lack of space.
   std::uint64_t unpacked = 0;
@@ -333,8 +350,28 @@ Status DownloadCopy(Files& files, const backup::Manifest& copy,
     }
     return observe ? observe(bytes) : Status();
   };
-  return UnpackStream(files, feed, is_compressed, to, std::numeric_limits<std::uint64_t>::max(),
-                      deadline, limit);
+  return UnpackStream(files, feed, layers.is_compressed, to,
+                      std::numeric_limits<std::uint64_t>::max(), deadline, limit);
+}
+
+Status VerifyCopyContents(const backup::Manifest& copy,
+                          const config::DestinationConfig& destination, const FetchOptions& options,
+                          const Deadline& deadline) {
+  WARDEN_ASSIGN_OR_RETURN(const CopyLayers layers, FindCopyLayers(copy));
+  Sha256 digest;
+  std::uint64_t unpacked = 0;
+  const Sink hash = [&](std::span<const std::byte> bytes) {
+    digest.Add(AsText(bytes));
+    unpacked += bytes.size();
+    return unpacked > copy.size_bytes ? NotWhatItSays("it is too large") : Status();
+  };
+  Decompressor decompressor(hash);
+  const Sink unpack = [&](std::span<const std::byte> bytes) {
+    return layers.is_compressed ? decompressor.Add(bytes) : hash(bytes);
+  };
+  WARDEN_RETURN_IF_ERROR(StreamDecrypted(copy, layers, destination, options, deadline, unpack));
+  const std::string sha256 = FormatHex(digest.Digest());
+  return sha256 == copy.sha256 ? Status() : NotWhatItSays("its SHA-256 is " + sha256);
 }
 
 Result<backup::Manifest> FetchBackup(const CopySource& source, const std::string& id,

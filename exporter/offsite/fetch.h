@@ -38,6 +38,12 @@ Status DownloadCopy(Files& files, const backup::Manifest& copy,
                     const config::DestinationConfig& destination, const FetchOptions& options,
                     const Files::Path& to, const Deadline& deadline, const Sink& observe = {});
 
+// Downloads and unpacks a copy, and compares it with its manifest, without using any disk space.
+// kDataLoss: it is damaged. kPermissionDenied: it is encrypted for other keys, or access is denied.
+Status VerifyCopyContents(const backup::Manifest& copy,
+                          const config::DestinationConfig& destination, const FetchOptions& options,
+                          const Deadline& deadline);
+
 // Downloads the copy, opens it, verifies it to level 2 against its manifest, and makes it a backup
 // of the catalogue again. Takes no upload lock. The manifest of an offloaded backup authenticates
 // its copy, and stays. Errors:

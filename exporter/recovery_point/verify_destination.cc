@@ -91,9 +91,11 @@ bool HasEncryptedCopies(const offsite::DestinationStore& store) {
   return copies.ok() && std::ranges::any_of((*copies)->backups, &backup::Brief::is_encrypted);
 }
 
+}  // namespace
+
 // The hash of an encrypted file does not show that a key opens it.
-Status CheckKeys(const offsite::DestinationStore& store, const Files::Path& identity_file,
-                 const Env& env, std::vector<std::string>& findings) {
+Status FindMissingKeys(const offsite::DestinationStore& store, const Files::Path& identity_file,
+                       const Env& env, std::vector<std::string>& findings) {
   WARDEN_ASSIGN_OR_RETURN(const std::vector<backup::Manifest> copies, store.List());
   std::map<std::vector<std::string>, std::size_t> counts;  // by the recipients
   for (const backup::Manifest& copy : copies) {
@@ -123,8 +125,6 @@ Status CheckKeys(const offsite::DestinationStore& store, const Files::Path& iden
   return {};
 }
 
-}  // namespace
-
 std::optional<VerifiedCopies> VerifyCopies(const config::ClusterConfig& cluster,
                                            const config::DestinationConfig& destination,
                                            const CopiesToVerify& options, const Env& env) {
@@ -144,7 +144,7 @@ std::optional<VerifiedCopies> VerifyCopies(const config::ClusterConfig& cluster,
     verified.findings.push_back("the copy of backup " + fault.id + " " + fault.fault);
   const offsite::DestinationStore store(env.files, cluster.backup->directory, destination.name);
   if (!options.identity_file.empty()) {
-    const Status checked = CheckKeys(store, options.identity_file, env, verified.findings);
+    const Status checked = FindMissingKeys(store, options.identity_file, env, verified.findings);
     if (!checked.ok()) verified.findings.push_back("the key is not checked: " + checked.message());
   } else if (options.reads_all && HasEncryptedCopies(store)) {
     env.progress.Note("the copies at " + destination.name +

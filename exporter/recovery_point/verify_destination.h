@@ -31,6 +31,10 @@ std::optional<VerifiedCopies> VerifyCopies(const config::ClusterConfig& cluster,
                                            const config::DestinationConfig& destination,
                                            const CopiesToVerify& options, const Env& env);
 
+// Adds a line for each key that the file lacks, with the number of known copies that need it.
+Status FindMissingKeys(const offsite::DestinationStore& store, const Files::Path& identity_file,
+                       const Env& env, std::vector<std::string>& findings);
+
 // Reads every segment at the destination as a new host would, and repairs nothing.
 VerifiedArchive ReadArchiveAt(const config::ClusterConfig& cluster, const std::string& destination,
                               const offsite::FetchOptions& fetch, const Env& env);
