@@ -65,6 +65,28 @@ void StartKeyCheck(ClusterRuntime& cluster, const Env& env, const std::stop_toke
   cluster.key_check.Start(stop, {.round = round});
 }
 
+void StartOffsiteProbe(ClusterRuntime& cluster, const Env& env, const std::stop_token& stop) {
+  static constexpr Seconds kPoll{2};
+  static constexpr std::chrono::minutes kPauseAfterError{5};
+  // However often backups are taken, probes use at most a tenth of the time.
+  static constexpr int kPauseFactor = 10;
+  const auto round = [&config = cluster.config, env](const std::stop_token& own) -> Nanoseconds {
+    Nanoseconds pause = kPoll;
+    for (const config::DestinationConfig& each : config.backup->destinations) {
+      if (!health::IsOffsiteProbeDue(*config.backup, each, env)) continue;
+      const SteadyTime began = env.clock.Steady();
+      const Status probed = health::ProbeOffsite(config, each, env.WithStop(own)).status();
+      pause += kPauseFactor * (env.clock.Steady() - began);
+      if (probed.ok() || own.stop_requested()) continue;
+      pause += kPauseAfterError;
+      env.log.Log(LogLevel::kWarn, "cannot check which data a recovery would restore",
+                  {{"etcd_cluster", config.name}, {"destination", each.name}, {"error", probed}});
+    }
+    return std::min<Nanoseconds>(pause, std::chrono::hours(1));
+  };
+  cluster.offsite_probe.Start(stop, {.round = round});
+}
+
 }  // namespace
 
 ClusterRuntime::ClusterRuntime(config::ClusterConfig its_config,
@@ -290,6 +312,7 @@ void Runtime::Start(const Runtime* previous) {
     }
     if (is_new && cluster->copier) cluster->copier->Start(stop_token());
     if (is_new && cluster->copier) StartKeyCheck(*cluster, env(), stop_token());
+    if (is_new && cluster->copier) StartOffsiteProbe(*cluster, env(), stop_token());
     if (is_new) cluster->files_keeper.Start(stop_token());
     if (!is_new || !cluster->archiver) continue;
     // Only one works in a catalogue.

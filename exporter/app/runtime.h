@@ -70,6 +70,7 @@ struct ClusterRuntime {
   const std::unique_ptr<health::DiskReader> disk;  // null without a backup section
   host_files::Keeper files_keeper;
   Background key_check;      // see health/key_record.h
+  Background offsite_probe;  // see health/offsite_probe.h
   Background idle_observer;  // see idle_observer.h
 };
 

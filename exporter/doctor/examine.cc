@@ -1,6 +1,7 @@
 #include "exporter/doctor/examine.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -132,6 +133,36 @@ Examination ExamineUnconfigured(Findings checks, const diagnosis::Verdict& verdi
   return result;
 }
 
+// Probes the destinations that have passed their `checks`, to which it adds its own failures.
+// Returns the latest recovery point that the listing of each one supports.
+std::map<std::string, WallTime> ProbeDestinations(const config::ClusterConfig& cluster,
+                                                  const DestinationCheckOptions& options,
+                                                  const Env& env, Findings& checks) {
+  std::map<std::string, WallTime> recovery_points;
+  for (const config::DestinationConfig& each : cluster.backup.value().destinations) {
+    const std::string subject = "destination " + each.name;
+    const auto has_failed = [&](const Finding& check) {
+      return check.subject == subject && check.severity >= Severity::kWarning;
+    };
+    if (std::ranges::any_of(checks, has_failed) ||
+        !health::CanProbeOffsite(*cluster.backup, each, env.files))
+      continue;
+    const WaitNotice notice(env.progress, "the destination " + each.name);
+    const Result<health::OffsiteProbe> probe = health::ProbeOffsite(
+        cluster, WithServiceEnvironment(each, options), env.WithProgress(NoProgress()));
+    if (!probe.ok()) {
+      checks.push_back(
+          {.severity = Severity::kWarning,
+           .subject = subject,
+           .found = "cannot check which data a recovery would restore: " + probe.error().cause(),
+           .advice = AdviseOnFailedTry(probe.error(), each)});
+    } else if (probe->passed()) {
+      recovery_points[each.name] = probe->restorable_until.value();
+    }
+  }
+  return recovery_points;
+}
+
 // Adds the checks of the backups and the destinations, and the recovery checklist.
 void ExamineBackups(const health::Sources& sources, const etcd::ClusterView& view,
                     const diagnosis::Verdict& verdict, health::DaemonState daemon,
@@ -149,19 +180,28 @@ void ExamineBackups(const health::Sources& sources, const etcd::ClusterView& vie
   // Root could do what the daemon cannot.
   const Result<ActAsOwner> acting = ActAsOwner::Of(backup.directory);
   if (!acting.ok()) Append(checks, Unchecked("permissions", acting.error()));
-  Findings key_test;
+  KeyTest key_test;
   if (options.saved_key != nullptr)
-    key_test = {TestSavedKey(backup, *options.saved_key, copies, env)};
+    key_test = TestSavedKey(backup, *options.saved_key, copies, env);
+  Findings destinations = CheckDestinations(cluster, copies, env);
+  const bool is_init = options.kit != nullptr;
+  const std::map<std::string, WallTime> listed =
+      is_init ? std::map<std::string, WallTime>()
+              : ProbeDestinations(cluster, copies, env, destinations);
+  Append(destinations, key_test.damage);
 
   const Database database = FindDatabase(view);
   std::optional<std::uint64_t> quota;
   for (const auto& member : verdict.members) quota = std::max(quota, member.quota.bytes);
-  const health::BackupFacts facts = health::GatherBackups(sources, health::ReadDisk(sources));
+  health::BackupFacts facts = health::GatherBackups(sources, health::ReadDisk(sources));
+  // The daemon's records cannot know about files that were deleted since its last listing.
+  for (offsite::DestinationSubject& each : facts.destinations) {
+    if (facts.archive && listed.contains(each.name)) each.archived = listed.at(each.name);
+  }
   const bool has_trigger = options.has_webhook || HasRecentManualBackup(facts.catalogue);
   Append(checks, CheckBackupPolicy(cluster, has_trigger));
   Append(checks, CheckCatalogue(sources, facts, database.bytes, quota));
   Append(checks, CheckUpgrade(cluster, view, env.files));
-  const Findings destinations = CheckDestinations(cluster, copies, env);
   // The "copies" lines come from the cache, which the destination may have just contradicted.
   if (WorstOf(destinations) >= Severity::kWarning) {
     std::erase_if(checks, [](const Finding& check) {
@@ -169,15 +209,16 @@ void ExamineBackups(const health::Sources& sources, const etcd::ClusterView& vie
     });
   }
   Append(checks, destinations);
-  Append(checks, key_test);
+  Append(checks, key_test.key);
+  Append(checks, key_test.older_copies);
   Append(checks, CheckDrills(cluster, database.version, env.After(options.timeout)));
-  if (options.kit != nullptr) return;  // during `init`, nothing has run yet
+  if (is_init) return;  // nothing has run yet
 
   health::RecoveryEvidence evidence{
       .config = backup, .backups = facts, .verdict = &verdict, .daemon = daemon};
   for (const Finding& each : destinations)
     evidence.tests.emplace_back(health::CheckId::kOffsite, each);
-  for (const Finding& each : key_test) evidence.tests.emplace_back(health::CheckId::kKey, each);
+  for (const Finding& each : key_test.key) evidence.tests.emplace_back(health::CheckId::kKey, each);
   result.recovery = health::AssessRecovery(evidence);
   Findings reported = checks;
   reported.push_back({.alert = "EtcdWardenDown"});  // by ExamineDaemon()

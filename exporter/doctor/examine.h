@@ -30,8 +30,8 @@ struct Examination {
 // One cluster, from its endpoints to the drills of its backups. Changes nothing but that it writes
 // a small file to the backup directory and to each destination, and removes it again; begins a
 // snapshot of one member and leaves it. Blocks for `timeout` at most for the members, and for as
-// long again for each of login, snapshot, destinations and programs. The test of a saved key is
-// recorded.
+// long again for each of login, snapshot, destinations and programs. The test of a saved key and
+// the probes of the destinations take longer, and are recorded.
 Examination ExamineCluster(const config::ClusterConfig& cluster, const ExamineOptions& options,
                            const Env& env);
 

@@ -173,6 +173,10 @@ void AddDestinations(Cluster& cluster, const BackupFacts& facts) {
     if (std::string shortfall = FindShortfall(each, facts); !shortfall.empty()) {
       AddFinding(cluster, Severity::kWarning, std::move(shortfall), "EtcdDestinationIncomplete");
       cluster.findings.back().destination = each.name;
+      if (each.ledger.lost.empty() && each.ledger.lost_by_others.empty()) {
+        cluster.findings.back().advice =
+            Remedy("run ", {"backup verify"}, " to upload any missing archive files again");
+      }
     }
     if (!each.state.last_attempt || each.state.up()) continue;
     AddFinding(cluster, Severity::kWarning,

@@ -1,5 +1,6 @@
 #include "exporter/health/facts.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -69,21 +70,23 @@ std::vector<offsite::DestinationSubject> GatherDestinations(const Sources& sourc
   return subjects;
 }
 
-ProtectionFacts ReadProtection(const Sources& sources,
-                               const std::vector<offsite::DestinationSubject>& destinations) {
+ProtectionFacts ReadProtection(const Sources& sources) {
   const config::BackupConfig& backup = *sources.config.backup;
   ProtectionFacts facts{
       .files = host_files::CheckProtection(sources.config, sources.files, sources.clock.Now())};
-  if (destinations.empty()) return facts;
-  facts.keys = {KeysInUse::Read(backup), LoadKeyRecord(sources.files, backup)};
-  for (const offsite::DestinationSubject& each : destinations) {
-    const std::string& mount_point = each.state.mount_point;
-    if (mount_point.empty()) continue;
-    config::DestinationConfig own;
-    own.remote = backup.directory.string();
-    const Result<std::string> own_mount_point = offsite::MountPointOf(own, sources.files);
-    if (mount_point == "/" || !own_mount_point.ok() || mount_point == *own_mount_point)
+  if (backup.destinations.empty()) return facts;
+  facts.keys = {KeysInUse::Read(backup), LoadKeyRecord(sources.files, backup),
+                ListKeyFilesOnHost(sources.files, backup)};
+  const auto is_own_disk = [&](const std::string& mount_point) {
+    const Result<std::string> own = offsite::MountPointOf(backup.directory, sources.files);
+    return mount_point == "/" || !own.ok() || mount_point == *own;
+  };
+  for (const config::DestinationConfig& each : backup.destinations) {
+    std::optional<OffsiteProbe> probe = LoadOffsiteProbe(sources.files, backup, each);
+    if (!probe) continue;
+    if (std::ranges::any_of(probe->mount_points, is_own_disk))
       facts.local_destinations.push_back(each.name);
+    facts.probes[each.name] = *std::move(probe);
   }
   return facts;
 }
@@ -214,7 +217,7 @@ DiskFacts ReadDisk(const Sources& sources) {
   }
   disk.destinations = GatherDestinations(sources, disk.listing, disk.unchecked);
   disk.drills = LoadDrills(sources);
-  disk.protection = ReadProtection(sources, disk.destinations);
+  disk.protection = ReadProtection(sources);
   return disk;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,6 +26,7 @@
 #include "exporter/health/data_watch.h"
 #include "exporter/health/incident_store.h"
 #include "exporter/health/key_record.h"
+#include "exporter/health/offsite_probe.h"
 #include "exporter/machine/installed.h"
 #include "exporter/offsite/copier.h"
 #include "exporter/offsite/render.h"
@@ -75,6 +77,7 @@ diagnosis::BackupContents ReadBackupContents(
 struct KeyFacts {
   Result<KeysInUse> in_use = Status(Code::kUnavailable, "the backup directory does not respond");
   Result<std::optional<KeyRecord>> record = std::optional<KeyRecord>();
+  Result<std::vector<Files::Path>> on_host = std::vector<Files::Path>();  // ListKeyFilesOnHost()
 };
 
 // What only the recovery checks need.
@@ -82,6 +85,7 @@ struct ProtectionFacts {
   KeyFacts keys = {};
   Findings files = {};                               // from host_files::CheckProtection()
   std::vector<std::string> local_destinations = {};  // on the root or the backup file system
+  std::map<std::string, OffsiteProbe> probes = {};   // by the name of the destination
 };
 
 struct BackupFacts {

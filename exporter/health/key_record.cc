@@ -88,8 +88,26 @@ void KeyRecord::ListFields(RecordFields& fields) {
   fields("recipients", recipients);
   fields("locations", locations);
   fields("tested", tested);
+  fields("saved_copy_tested", saved_copy_tested);
   fields("error", error);
   fields("drill_key_error", drill_key_error);
+}
+
+Result<std::vector<Files::Path>> ListKeyFilesOnHost(Files& files,
+                                                    const config::BackupConfig& backup) {
+  std::vector<Files::Path> paths;
+  if (backup.manifest_key_file.empty()) return paths;
+  const Files::Path directory = backup.manifest_key_file.parent_path();
+  WARDEN_ASSIGN_OR_RETURN(const auto entries, files.ListNames(directory));
+  for (const DirectoryEntry& entry : entries) {
+    // A later `init` writes recovery-2.key. In the chart, the pod's own key has the same name.
+    const bool is_key = entry.name == "recovery.key" ||
+                        (entry.name.starts_with("recovery-") && entry.name.ends_with(".key"));
+    if (is_key && entry.name != backup.manifest_key_file.filename())
+      paths.push_back(directory / entry.name);
+  }
+  std::ranges::sort(paths);
+  return paths;
 }
 
 Result<std::optional<KeyRecord>> LoadKeyRecord(Files& files, const config::BackupConfig& backup) {

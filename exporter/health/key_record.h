@@ -38,6 +38,8 @@ struct KeyRecord {
   std::vector<std::string> locations = {};
   // nullopt: no key file was tested, and the fields above are what the daemon first saw in use.
   std::optional<WallTime> tested = {};
+  // The last test that passed with a file other than the one that `init` left on this host.
+  std::optional<WallTime> saved_copy_tested = {};
   std::string error = {};            // why the last test failed
   std::string drill_key_error = {};  // why the daemon's own key cannot decrypt the copies
 
@@ -49,6 +51,10 @@ struct KeyRecord {
   void ListFields(RecordFields& fields);
   friend bool operator==(const KeyRecord&, const KeyRecord&) = default;
 };
+
+// The recovery key files that are still where `init` writes them, which is next to the signing key.
+Result<std::vector<Files::Path>> ListKeyFilesOnHost(Files& files,
+                                                    const config::BackupConfig& backup);
 
 // nullopt if there is no record. A damaged one counts as absent, so that it is written again.
 Result<std::optional<KeyRecord>> LoadKeyRecord(Files& files, const config::BackupConfig& backup);

@@ -43,10 +43,10 @@ bool IsAbsent(const config::DestinationConfig& destination, Files& files) {
          files.ListNames(place).status().code() == Code::kNotFound;
 }
 
-Result<std::string> MountPointOf(const config::DestinationConfig& destination, Files& files) {
-  Files::Path point = Files::Path(destination.remote).lexically_normal();
+Result<std::string> MountPointOf(const Files::Path& directory, Files& files) {
+  Files::Path point = directory.lexically_normal();
   if (!point.is_absolute()) return std::string();
-  WARDEN_RETURN_IF_ERROR(PingShare(destination.remote));
+  WARDEN_RETURN_IF_ERROR(PingShare(directory));
   if (!point.has_filename()) point = point.parent_path();  // "/backups/"
   Result<std::uint64_t> device = files.Device(point);
   while (device.status().code() == Code::kNotFound && point.has_relative_path()) {
@@ -66,7 +66,7 @@ Result<std::string> MountPointOf(const config::DestinationConfig& destination, F
 
 void RememberLocation(const config::DestinationConfig& destination, Files& files,
                       CopyState& state) {
-  const Result<std::string> point = MountPointOf(destination, files);
+  const Result<std::string> point = MountPointOf(destination.remote, files);
   if (point.ok()) {
     state.mount_point = *point;
   } else if (state.remote != destination.remote) {
@@ -112,7 +112,7 @@ Status CheckIsMounted(const config::DestinationConfig& destination, const Destin
   if (entries.status().code() == Code::kNotFound) {
     return LostCopies(destination, copies.size(), "is now missing");
   }
-  const Result<std::string> mounted = MountPointOf(destination, files);
+  const Result<std::string> mounted = MountPointOf(destination.remote, files);
   if (!mounted.ok() && Files::Path(known.mount_point).has_relative_path()) {
     return mounted.error()
         .WithCode(Code::kUnavailable)

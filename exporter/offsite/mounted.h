@@ -16,9 +16,9 @@ namespace warden::offsite {
 // Whether the destination is a local directory that does not exist.
 bool IsAbsent(const config::DestinationConfig& destination, Files& files);
 
-// The mount point of the disk that has the destination, or will have it. Empty if the destination
-// is not a local directory.
-Result<std::string> MountPointOf(const config::DestinationConfig& destination, Files& files);
+// The mount point of the disk that has the directory, or will have it. Empty unless the path is
+// absolute, which an rclone remote never is.
+Result<std::string> MountPointOf(const Files::Path& directory, Files& files);
 
 // Sets the place of the copies in `state`. Keeps the mount point if it cannot be found now.
 void RememberLocation(const config::DestinationConfig& destination, Files& files, CopyState& state);

@@ -3,6 +3,9 @@
 #include <absl/strings/str_replace.h>
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "exporter/base/base64.h"
@@ -11,6 +14,7 @@
 #include "exporter/base/keyed_digest.h"
 #include "exporter/base/text.h"
 #include "exporter/base/text_file.h"
+#include "exporter/health/key_record.h"
 #include "exporter/machine/systemd.h"
 #include "exporter/offsite/url.h"
 
@@ -84,6 +88,18 @@ bool IsSameStore(const config::StorageSettings& saved, config::StorageSettings c
   configured.AddDefaults(saved);
   return saved.endpoint == configured.endpoint && saved.region == configured.region &&
          saved.account == configured.account;
+}
+
+doctor::KeyOrigin FindKeyOrigin(const Files::Path& file, const config::BackupConfig& backup) {
+  const auto is_same = [&](const Files::Path& other) {
+    std::error_code ignored;
+    return std::filesystem::equivalent(file, other, ignored);
+  };
+  if (is_same(backup.manifest_key_file)) return doctor::KeyOrigin::kDaemonsOwn;
+  const auto on_host = health::ListKeyFilesOnHost(MachineFiles(), backup)
+                           .IgnoreError("`init` writes to a directory that its users can list");
+  return on_host && std::ranges::any_of(*on_host, is_same) ? doctor::KeyOrigin::kWrittenByInit
+                                                           : doctor::KeyOrigin::kSavedCopy;
 }
 
 }  // namespace
@@ -192,6 +208,8 @@ Result<doctor::SavedKey> ReadSavedKey(const Files::Path& file, const Files::Path
   WARDEN_ASSIGN_OR_RETURN(const KeyFile keys, KeyFile::Read(file));
   doctor::SavedKey saved{.kit = {.identity_file = identity_file}, .destination = all.front().name};
   WARDEN_ASSIGN_OR_RETURN(saved.kit.keys, DigestKeys::Read(file));
+  saved.file = file;
+  saved.origin = FindKeyOrigin(file, *cluster.backup);
   if (keys.destination.empty()) return saved;
   saved.location = keys.CheckLocation(all);
   for (const config::DestinationConfig& each : all) {

@@ -15,6 +15,7 @@
 #include "exporter/cli/flags/dry_run.h"
 #include "exporter/cli/flags/source_flags.h"
 #include "exporter/cli/output/output.h"
+#include "exporter/health/offsite_probe.h"
 #include "exporter/host_files/protection.h"
 #include "exporter/host_files/store.h"
 #include "exporter/offsite/copier.h"
@@ -84,6 +85,20 @@ Result<std::size_t> CopyAndCount(Console& console, offsite::DestinationCopier& c
   WARDEN_RETURN_IF_ERROR(CopyAfterOtherProcess(console, copier, deadline));
   WARDEN_ASSIGN_OR_RETURN(const auto copies, copier.store().List());
   return copies.size();
+}
+
+// With cron, nothing else tells the checklist what a recovery would restore.
+void ProbeWithoutDaemon(const config::ClusterConfig& cluster,
+                        const config::DestinationConfig& destination,
+                        const Interruption& interruption, CommandEnv& command) {
+  const config::BackupConfig& backup = cluster.backup.value();
+  const Env env = command.env().WithStop(interruption.token()).WithProgress(NoProgress());
+  const bool has_daemon = !backup.schedules.empty() || backup.archive;
+  if (has_daemon || !health::IsOffsiteProbeDue(backup, destination, env)) return;
+  const Status probed = health::ProbeOffsite(cluster, destination, env).status();
+  if (probed.ok()) return;
+  Note(command.console(), "warning: cannot check which data a recovery would restore from " +
+                              destination.name + ": " + probed.message());
 }
 
 Result<offsite::Relocated> Relocate(Console& console, const Offsite& offsite,
@@ -185,6 +200,7 @@ int RunBackupCopy(Console& console, const BackupOffsiteFlags& flags) {
           Fail(console, kFailed, count.error().WithContext("destination " + destination->name));
       continue;
     }
+    if (!is_preview) ProbeWithoutDaemon(cluster, *destination, interruption, command);
     json.push_back(
         {{"destination", destination->name}, {is_preview ? "pending" : "copies", *count}});
     if (flags.format.format() == Format::kJson) continue;

@@ -29,6 +29,7 @@ struct Installation {
                  .destinations = {{"s3", "s3://bucket", true, {"age1old"}}}};
   std::optional<KeyRecord> record = KeyRecord::Of(keys);
   ProtectionFacts protection{.files = {{.found = "protected", .since = kNow - Seconds(30)}}};
+  Result<std::vector<Files::Path>> keys_on_host = std::vector<Files::Path>();
   diagnosis::Verdict verdict;
   DaemonState daemon = DaemonState::kRunning;
   std::vector<std::pair<CheckId, Finding>> tests;
@@ -40,6 +41,8 @@ struct Installation {
     destination.state = {.last_attempt = kNow, .last_success = kNow, .remote = "s3://bucket"};
     destination.ledger = {.inspected = kNow - Seconds(60), .can_read = true};
     destination.archived = kNow - Seconds(6);
+    protection.probes["s3"] = {
+        .probed = kNow - Seconds(50), .timelines = {{"h1", kNow - Seconds(55)}}, .is_own = true};
     drills.push_back({.finished = kNow - hours(5), .succeeded = true});
     drills.front().restore_duration = Milliseconds(1700);
     backups.drill_plan = drill::DrillPlan{.interval = hours(24)};
@@ -54,7 +57,7 @@ struct Installation {
     }
     facts.drills = std::make_shared<const Result<std::vector<drill::DrillReceipt>>>(drills);
     facts.protection = protection;
-    facts.protection.keys = {keys, record};
+    facts.protection.keys = {keys, record, keys_on_host};
     return AssessRecovery({.config = config,
                            .backups = facts,
                            .verdict = &verdict,
@@ -92,6 +95,15 @@ std::vector<Change> ListFailures() {
          it.destination.ledger.can_read = true;  // only a listing can show that
          it.destination.ledger.lost["id"] = "is missing";
        }},
+      {"a clone writes to the destination", kOffsite, kFailed,
+       [](auto& it) {
+         it.protection.probes["s3"].timelines.push_back({"h2", kNow});
+         it.protection.probes["s3"].refusal = "cannot tell which data is current";
+       }},
+      {"a recovery would choose another cluster", kOffsite, kFailed,
+       [](auto& it) { it.protection.probes["s3"].is_own = false; }},
+      {"a recovery would find no backup", kOffsite, kFailed,
+       [](auto& it) { it.protection.probes["s3"] = {.probed = kNow, .refusal = "no backup"}; }},
       {"doctor's own test", kOffsite, kFailed,
        [](auto& it) {
          it.tests.emplace_back(
@@ -140,6 +152,15 @@ std::vector<Change> ListUnknowns() {
        [](auto& it) { it.destination.state.remote = "s3://previous"; }},
       {"destination on this host", kOffsite, kNotChecked,
        [](auto& it) { it.protection.local_destinations = {"s3"}; }},
+      {"no probe", kOffsite, kNotChecked, [](auto& it) { it.protection.probes.clear(); }},
+      {"old probe", kOffsite, kNotChecked,
+       [](auto& it) { it.protection.probes["s3"].probed = kNow - hours(30); }},
+      {"the only key is on the host", kKey, kNotChecked,
+       [](auto& it) { it.keys_on_host = std::vector<Files::Path>{"/etc/recovery.key"}; }},
+      {"the key may be on the host", kKey, kNotChecked,
+       [](auto& it) { it.keys_on_host = Status(Code::kPermissionDenied, "denied"); }},
+      {"old key test", kKey, kNotChecked,
+       [](auto& it) { it.record.value().tested = kNow - std::chrono::days(200); }},
       {"untested key", kKey, kNotChecked, [](auto& it) { it.record.value().tested.reset(); }},
       {"drill without etcd", kRestore, kNotChecked,
        [](auto& it) {
@@ -166,7 +187,9 @@ TEST(RecoveryChecks, EachChangeAffectsItsCheck) {
       const Recoverability recovery = installation.Assess();
       EXPECT_EQ(recovery[change.check].state, change.state) << change.name;
       EXPECT_EQ(recovery.state(), change.state) << change.name;
-      if (change.check == CheckId::kOffsite && change.state == CheckState::kNotChecked) {
+      const bool has_failed_probe = recovery[change.check].alert == kRecoveryAlert;
+      if (change.check == CheckId::kOffsite &&
+          (change.state == CheckState::kNotChecked || has_failed_probe)) {
         EXPECT_FALSE(recovery.rpo().has_value()) << change.name;
       }
     }
@@ -211,6 +234,31 @@ TEST(RecoveryChecks, AnotherRecipientKeepsTheKeyValid) {
   Installation installation;
   installation.keys.destinations.front().recipients.emplace_back("age1colleague");
   EXPECT_EQ(installation.Assess().state(), CheckState::kVerified);
+}
+
+TEST(RecoveryChecks, ASavedCopyCountsWhileTheKeyIsStillOnTheHost) {
+  Installation installation;
+  installation.keys_on_host = std::vector<Files::Path>{"/etc/recovery.key"};
+  installation.record.value().saved_copy_tested = kNow - std::chrono::days(100);
+  EXPECT_EQ(installation.Assess()[CheckId::kKey].state, CheckState::kVerified);
+  // A later test of the host's own file does not extend it.
+  installation.record.value().saved_copy_tested = kNow - std::chrono::days(200);
+  EXPECT_EQ(installation.Assess()[CheckId::kKey].state, CheckState::kNotChecked);
+}
+
+TEST(RecoveryChecks, SaysHowLongTheDataHasNotChanged) {
+  Installation installation;
+  installation.backups.listing = testing::BackupsOf(30).listing;
+  const auto says = [&](const std::string& part) {
+    return installation.Assess()[CheckId::kData].text.find(part) != std::string::npos;
+  };
+  EXPECT_FALSE(says("no write"));
+  for (backup::Manifest& each : installation.backups.listing.backups)
+    each.revision = std::min<std::int64_t>(each.revision.value(), 4200 - 27);
+  EXPECT_TRUE(says("no write for at least 27 h"));
+  EXPECT_EQ(installation.Assess()[CheckId::kData].state, CheckState::kVerified);
+  installation.backups.listing.backups.front().revision = 4200;
+  EXPECT_FALSE(says("no write"));
 }
 
 TEST(RecoveryChecks, AnIdleClusterKeepsItsRecoveryPoint) {

@@ -33,7 +33,7 @@ TEST_F(CopierTest, CopiesWhatIsVerifiedAndNotYetThere) {
   const CopyState expected{.last_attempt = clock_.Now(),
                            .last_success = clock_.Now(),
                            .remote = destination_.remote,
-                           .mount_point = *MountPointOf(destination_, posix_)};
+                           .mount_point = *MountPointOf(destination_.remote, posix_)};
   EXPECT_EQ(TheStore().State(), expected);
   EXPECT_TRUE(TheStore().State().up());
   EXPECT_TRUE(log_.Contains("destination=far backup=" + newest + " bytes="));
