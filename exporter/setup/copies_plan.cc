@@ -14,11 +14,13 @@
 #include "exporter/base/shell_word.h"
 #include "exporter/base/temporary_directory.h"
 #include "exporter/base/text.h"
+#include "exporter/base/wording.h"
 #include "exporter/datadir/data_directory.h"
 #include "exporter/offsite/age.h"
 #include "exporter/offsite/destination.h"
 #include "exporter/offsite/share.h"
 #include "exporter/offsite/url.h"
+#include "exporter/recovery_point/resolve.h"
 #include "exporter/setup/destination.h"
 #include "exporter/setup/key_file.h"
 #include "exporter/setup/rclone_settings.h"
@@ -30,6 +32,9 @@ using Path = Files::Path;
 
 // A whole trust store would make the key file too large for a password manager.
 constexpr std::size_t kEmbeddedCaBytesMax = std::size_t{16} << 10;
+// A running cluster renews its archive every few minutes even if it is idle. Backups are hourly.
+constexpr std::chrono::minutes kArchiveSilenceMax{10};
+constexpr std::chrono::minutes kBackupSilenceMax{70};
 
 // The service's sandbox hides these directories.
 bool IsHiddenFromService(const Path& path) {
@@ -206,6 +211,16 @@ Result<PlannedDestination> OpenPlannedDestination(Files& files, const InitOption
   WARDEN_RETURN_IF_ERROR(
       WriteAtomically(files, planned.config.rclone_config, options.access.rclone_config));
   return planned;
+}
+
+Result<Path> WritePlannedSigningKey(Files& files, const Installation& plan,
+                                    const PlannedDestination& planned) {
+  const Path key_file = planned.scratch->path() / kManifestKeyName;
+  for (const NewFile& file : plan.files) {
+    if (file.path.filename() != kManifestKeyName) continue;
+    WARDEN_RETURN_IF_ERROR(WriteAtomically(files, key_file, file.content));
+  }
+  return key_file;
 }
 
 // The cluster ID does not identify an installation, because clusters that are built from the same
@@ -385,11 +400,7 @@ Status CheckDestinationOwner(Files& files, const InitOptions& options, const Ins
   if (plan.remote.empty() || !options.cluster_id) return {};
   WARDEN_ASSIGN_OR_RETURN(const PlannedDestination planned,
                           OpenPlannedDestination(files, options, plan.remote));
-  const Path key_file = planned.scratch->path() / kManifestKeyName;
-  for (const NewFile& file : plan.files) {
-    if (file.path.filename() != kManifestKeyName) continue;
-    WARDEN_RETURN_IF_ERROR(WriteAtomically(files, key_file, file.content));
-  }
+  WARDEN_ASSIGN_OR_RETURN(const Path key_file, WritePlannedSigningKey(files, plan, planned));
   offsite::Destination remote_store({.cluster = options.cluster.name,
                                      .directory = plan.backup_directory,
                                      .manifest_key_file = key_file},
@@ -410,6 +421,35 @@ Status CheckDestinationOwner(Files& files, const InitOptions& options, const Ins
                           Exists(files, plan.config_file.parent_path() / kKeyFileName));
   return CheckIsSameInstallation(remote_store, options,
                                  !options.key_file.empty() || has_leftover_key);
+}
+
+Result<std::string> WarnOfActiveCluster(const InitOptions& options, const Installation& plan,
+                                        const Env& env) {
+  // Without either flag, CheckDestinationOwner has refused any other cluster's destination.
+  if (plan.remote.empty() || (options.key_file.empty() && !options.adopts)) return std::string();
+  WARDEN_ASSIGN_OR_RETURN(const PlannedDestination planned,
+                          OpenPlannedDestination(env.files, options, plan.remote));
+  config::ClusterConfig cluster = options.cluster;
+  config::BackupConfig& backup = cluster.backup.emplace();
+  backup.directory = planned.scratch->path();
+  backup.destinations = {planned.config};
+  WARDEN_ASSIGN_OR_RETURN(backup.manifest_key_file,
+                          WritePlannedSigningKey(env.files, plan, planned));
+  const auto latest = recovery_point::ResolveLatestAt(cluster, planned.config.name, {}, env)
+                          .IgnoreError("the checks after the installation report it");
+  if (!latest) return std::string();
+  const WallTime now = env.clock.Now();
+  for (const recovery_point::Timeline& each : latest->candidates) {
+    const auto silence_max = each.has_archive ? kArchiveSilenceMax : kBackupSilenceMax;
+    if (each.cluster_id == options.cluster_id || now - each.time > silence_max) continue;
+    return fmt::format(
+        "another cluster ({}{}) wrote to {} {}. If it is still running, the backups of both will "
+        "mix, and a recovery will have to ask which to restore. After a test of the recovery, use "
+        "another destination",
+        FormatId(each.cluster_id), each.host.empty() ? "" : " on " + each.host, plan.remote,
+        Relative(each.time, now));
+  }
+  return std::string();
 }
 
 Result<offsite::RecoveryKit> ReadRecoveryKit(const InitOptions& options, const Installation& plan) {

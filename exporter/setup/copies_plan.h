@@ -2,6 +2,7 @@
 // earlier installation has left there.
 #pragma once
 
+#include "exporter/base/env.h"
 #include "exporter/setup/config_text.h"
 #include "exporter/setup/installation.h"
 
@@ -22,6 +23,10 @@ Result<BackupChoices> PlanCopies(Files& files, const InitOptions& options, Insta
 // cannot be read is not an error here, because `doctor` explains it.
 Status CheckDestinationOwner(Files& files, const InitOptions& options, const Installation& plan,
                              const Deadline& deadline);
+// Returns a warning if another cluster has just written to the destination, as production does
+// during a test of the recovery. Otherwise, or if the destination cannot be read, returns "".
+Result<std::string> WarnOfActiveCluster(const InitOptions& options, const Installation& plan,
+                                        const Env& env);
 // Reads the key file back after the installation, so that the destination can be tested with it.
 Result<offsite::RecoveryKit> ReadRecoveryKit(const InitOptions& options, const Installation& plan);
 // Records at the destination that this cluster has replaced the one that owned it. Call it after

@@ -229,8 +229,8 @@ std::vector<InitStep> ListNextSteps(const InitFlags& flags, const setup::Install
   }
   std::vector<InitStep> steps = {
       start,
-      {"Check the backup: ", format({"status"})},
       {DescribeKeys(flags, plan)},
+      {"Check the backup: ", format({"status"})},
       {fmt::format("Add {}/prometheus.yml and its rule files to Prometheus.", directory)},
       {fmt::format("Add {}/alertmanager.yml and its token file to Alertmanager.", directory)},
       {"Test recovery without changing anything: ",
@@ -370,6 +370,9 @@ int RunInit(Console& console, const InitFlags& flags) {
   const Status owned =
       setup::CheckDestinationOwner(files, *options, *plan, InitDeadline(interruption.token()));
   if (!owned.ok()) return Fail(console, kFailed, owned);
+  const auto warning = setup::WarnOfActiveCluster(*options, *plan, {.stop = interruption.token()});
+  if (!warning.ok()) return Fail(console, kFailed, warning.error());
+  if (!warning->empty()) Note(console, "warning: " + *warning);
   if (flags.dry_run.given()) {
     std::string text = plan->files.back().content;
     // The proxy URL can contain a password.

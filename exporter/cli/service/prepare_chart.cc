@@ -48,8 +48,10 @@ void PrintChartSteps(Console& console, const setup::ChartOptions& options,
   }
   console.out << fmt::format(
       "Then move {} and {} to secure storage outside the cluster. Off-site backups cannot be "
-      "decrypted without the key file.\n",
-      path(setup::kKeyFileName), path(setup::kChartSecretsName));
+      "decrypted without the key file. Once the pods are running, test your saved copy as "
+      "described in `{}`.\n",
+      path(setup::kKeyFileName), path(setup::kChartSecretsName),
+      FormatInvocation({"help", {"recoverability"}}));
 }
 
 // Changed files may have been edited, so they are kept. In a subdirectory they can keep their
