@@ -308,7 +308,7 @@ warden_module(health
        recovery_point snapshot upkeep
   SOURCES assess.cc assess_backups.cc backup_sample.cc checkup.cc cluster.cc data_watch.cc disk_reader.cc facts.cc
           backup_problems.cc incident_store.cc key_record.cc overview.cc recoverability.cc recovery_checks.cc
-          recovery_report.cc)
+          recovery_report.cc offsite_probe.cc)
 
 warden_module(http
   LAYER faces

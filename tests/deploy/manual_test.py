@@ -169,8 +169,14 @@ class Manual(unittest.TestCase):
             )
         elif command == "etcd-warden backup ranges":
             wait_until(lambda: self.count_continuous() == 2, PATIENCE, "the archive is copied")
-        elif "--key-file recovery.key" in command:
-            machine.must("cp", "/etc/etcd-warden/recovery.key", str(HOME))
+        elif command == "etcd-warden status" and not self.is_paused:
+            if machine.path("/etc/etcd-warden/recovery.key").exists():
+                machine.must("mv", "/etc/etcd-warden/recovery.key", str(HOME))
+            wait_until(
+                lambda: "off-site  verified" in machine.run("etcd-warden", "status").out,
+                PATIENCE,
+                "the daemon has probed the destination",
+            )
         elif command.startswith(f"etcd-warden keys history {KEYS[1]}"):
             for value in ("apples: 3", "apples: 300"):
                 self.etcdctl("put", KEYS[1], value)
