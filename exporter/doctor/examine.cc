@@ -291,6 +291,7 @@ Examination ExamineCluster(const config::ClusterConfig& cluster, const ExamineOp
                           .members = etcd::AgreedMembers(view).value_or(etcd::MemberList())};
   Append(checks, CheckDataDisks(env.files, installed, look.members));
   Append(checks, DropRepeatedChecks(upkeep::CheckReadiness(look, installed, env), verdict));
+  Append(checks, CheckStaleMembers(look, *etcd, env));
   Append(checks, CheckV2Keys(*etcd, view, in_time()));
   if (cluster.name.empty()) return ExamineUnconfigured(std::move(checks), verdict, options, env);
   Append(checks, CheckControlPlaneFiles(cluster, view, options.kit != nullptr, in_time(), env));

@@ -98,6 +98,13 @@ std::vector<MemberAssessment> AssessMembers(const ClusterSurvey& survey,
   return members;
 }
 
+Status CheckMemberListIsClean(const ClusterSurvey& survey) {
+  for (const MemberFacts& member : survey.members) {
+    if (member.host_facts) WARDEN_RETURN_IF_ERROR(member.host_facts->stale_members);
+  }
+  return {};
+}
+
 std::vector<const DataCopy*> QuorumGroup::PossibleLeaders() const {
   std::vector<const DataCopy*> leaders;
   for (const DataCopy* voter : voters) {

@@ -34,6 +34,9 @@ struct MemberAssessment {
 std::vector<MemberAssessment> AssessMembers(const ClusterSurvey& survey,
                                             const std::vector<DataCopy>& copies);
 
+// Fails if a host has found stale members (upkeep/stale_members.h). Only a rebuild removes them.
+Status CheckMemberListIsClean(const ClusterSurvey& survey);
+
 // Members of one cluster that have a quorum now, or would have one if they were started.
 struct QuorumGroup {
   bool works = false;                        // the group has a quorum now

@@ -51,6 +51,10 @@ class Assigner {
     if (!gets_quorum) decision_.to_start.clear();
     if (gets_quorum || !RefuseIfMoved(group))
       ExplainRunning(has_quorum || (!gets_quorum && available_voters >= group.quorum));
+    if (!decision_.to_start.empty()) decision_.strategy = Strategy::kStart;
+    // Both a replacement and the advice for a lost host would remove a member.
+    if (Status list = CheckMemberListIsClean(survey_); !list.ok())
+      return decision_.blockers.push_back(std::move(list));
     // Members that were started on the wrong directory can form a cluster that must not be kept.
     const bool is_right_cluster =
         std::ranges::none_of(decision_.With({Condition::kWorking}),
@@ -62,7 +66,6 @@ class Assigner {
         decision_.to_replace.push_back(i);
       }
     }
-    if (!decision_.to_start.empty()) decision_.strategy = Strategy::kStart;
     if (!decision_.to_replace.empty()) decision_.strategy = Strategy::kReplace;
   }
 

@@ -380,6 +380,13 @@ class Decider {
     if (ChooseMembers(newest)) decision_.strategy = Strategy::kRestore;
   }
 
+  // Whether a member's cluster cannot be repaired, even if it works. The parts of a split cluster
+  // cannot join each other, because they have the same peer URL, and a stale member cannot be
+  // removed.
+  bool NeedsRebuild(const DataCopy& copy) const {
+    return all_[copy.member.value()].is_split || !CheckMemberListIsClean(survey_).ok();
+  }
+
   void UseNamedMember() {
     const std::string flag = "--from-member " + options_.from_member;
     const auto named = std::ranges::find(copies_, options_.from_member, &DataCopy::name);
@@ -391,16 +398,15 @@ class Decider {
                     "choose one from the table");
     }
     AddReason("You selected the data to keep.");
-    // The parts of a split cluster cannot join each other, because they have the same peer URL.
-    const bool is_split = all_[*named->member].is_split;
+    const bool needs_rebuild = NeedsRebuild(*named);
     const bool is_disputed = survey_.hashes && survey_.hashes->is_disputed;
     for (const QuorumGroup& group : groups_) {
-      if (group.works && !is_disputed && !is_split &&
+      if (group.works && !is_disputed && !needs_rebuild &&
           std::ranges::count(group.voters, &*named) > 0) {
         return Repair(group);
       }
     }
-    if (named->works && !is_split)
+    if (named->works && !needs_rebuild)
       return Refuse(flag + ": the member still accepts writes", "stop it");
     const std::optional<DataCopy> usable = UsablePart(*named);
     if (!usable) return Refuse(ExplainUnusable(all_[*named->member]).WithContext(flag));
@@ -445,7 +451,7 @@ class Decider {
   }
 
   void Use(const DataCopy& source) {
-    if (source.works && !all_[source.member.value()].is_split) {
+    if (source.works && !NeedsRebuild(source)) {
       return Refuse(source.name + " still accepts writes", "stop it, and run the command again");
     }
     if (!ChooseMembers({source})) return;

@@ -18,6 +18,7 @@
 #include "exporter/upkeep/guard.h"
 #include "exporter/upkeep/membership.h"
 #include "exporter/upkeep/replace_journal.h"
+#include "exporter/upkeep/stale_members.h"
 
 namespace warden::recover {
 namespace {
@@ -50,6 +51,17 @@ bool NeedsLogin(const etcd::ClusterView& view, const std::string& url) {
 LiveView QueryOnce(etcd::Cluster& cluster, const Clock& clock, const std::stop_token& stop) {
   const Result<upkeep::Look> polled = upkeep::LookAtMembers(cluster, clock, kQueryTimeout, stop);
   return polled.ok() ? DescribeCluster(*polled) : LiveView{.failure = polled.error()};
+}
+
+// Returns only a confirmed result, because a removal checks again.
+Status FindStaleMembersFrom(const etcd::ClusterOptions& own, const LiveView& view,
+                            const std::string& version, const Env& env) {
+  const bool is_affected = version.empty() || upkeep::CrashesOnStaleMember(version);
+  if (!is_affected || std::ranges::all_of(view.members, &LiveMember::responds)) return {};
+  const auto cluster = etcd::MakeCluster(own, env.clock);
+  const auto state = upkeep::LookAtMembers(*cluster, env.clock, kQueryTimeout, env.stop);
+  const Status checked = state.ok() ? upkeep::CheckNoStaleMembers(*state, *cluster, env) : Status();
+  return checked.Is(upkeep::kStaleMember) ? checked : Status();
 }
 
 // A stopped distribution may not reveal its member's name and URLs, so the member is matched by
@@ -242,6 +254,7 @@ HostFacts InspectHost(const machine::InstalledEtcd& etcd, const etcd::ClusterOpt
   const LiveMember* live = view.Find(facts.member);
   if (live != nullptr && live->works) {
     reader.AcceptAsWorking(live->revision);
+    facts.stale_members = FindStaleMembersFrom(own, view, facts.version, env);
   } else if (Status verified = reader.Verify(facts.version); !verified.ok()) {
     facts.unchecked.push_back(std::move(verified));
   }
