@@ -1,6 +1,6 @@
 // Which destinations have a backup, according to the records in the backup directory. This is the
-// part of the catalog (recovery_point/backup_index.h) that listings and the data loss checks need. It
-// never contacts a destination. offsite/store.h writes the records.
+// part of the catalog (recovery_point/backup_index.h) that listings and the data loss checks need.
+// It never contacts a destination. offsite/store.h writes the records.
 #pragma once
 
 #include <map>
