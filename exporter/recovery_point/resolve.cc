@@ -31,21 +31,26 @@ bool IsUndone(const Timeline& timeline, const backup::Lineage& lineage) {
   });
 }
 
-// Returns the timelines that can be the current one, in the same order.
+// `timelines` must be in the order of ListTimelines, which the result keeps.
+Timelines DropSuperseded(const Timelines& timelines, const Transitions& transitions, WallTime now) {
+  Timelines kept;
+  for (auto each = timelines.begin(); each != timelines.end(); ++each) {
+    const auto supersedes = [&](const Timeline& later) {
+      return IsSuperseded(*each, later, transitions, now);
+    };
+    if (std::none_of(timelines.begin(), each, supersedes)) kept.push_back(*each);
+  }
+  return kept;
+}
+
+// Returns the timelines that can be the current one.
 Timelines SelectCandidates(const Timelines& all, const Transitions& transitions, WallTime now) {
   Timelines counted = all;
   std::erase_if(counted, [&](const Timeline& each) {
     return !each.has_writes() || each.is_tentative || IsUndone(each, transitions.lineage);
   });
   if (counted.empty() && !all.empty()) return {all.front()};
-  Timelines candidates;
-  for (auto each = counted.begin(); each != counted.end(); ++each) {
-    const auto supersedes = [&](const Timeline& later) {
-      return IsSuperseded(*each, later, transitions, now);
-    };
-    if (std::none_of(counted.begin(), each, supersedes)) candidates.push_back(*each);
-  }
-  return candidates;
+  return DropSuperseded(counted, transitions, now);
 }
 
 std::string DescribeDivergence(const Timelines& rivals) {
@@ -187,7 +192,10 @@ class Resolver {
     // Listed last, so that changes which the daemon records meanwhile are no news of a destination.
     if (auto local = Open("").IgnoreError(kIfUnread)) local_ = *std::move(local);
     const bool needs_copy = is_named() && !FindNamed(local_);
-    if (request_.destination.empty() && remote_ && !remote_->AddsTo(local_) && !needs_copy) {
+    const bool has_past =
+        remote_ && request_.target.given() && remote_->all.size() > local_.all.size();
+    if (request_.destination.empty() && remote_ && !remote_->AddsTo(local_) && !needs_copy &&
+        !has_past) {
       remote_.reset();
     }
   }
@@ -226,18 +234,27 @@ class Resolver {
 
   void ChooseForTarget(const archive::Moment& target) {
     const auto misses_target = [&](const Timeline& each) {
+      if (each.is_tentative) return true;
       if (target.time) return *target.time < each.began || *target.time > each.time;
       // A timeline shares its first revision with the one that it has branched from.
       return target.revision <= each.first_revision || target.revision > each.last_revision;
     };
-    Timelines rivals = view().candidates;
-    std::erase_if(rivals, misses_target);
-    if (rivals.empty() || view().all.size() == 1) return;
+    // A timeline that has since been replaced was still production at its time, so a rehearsal
+    // that is running today must not win over it.
+    Timelines having = view().all;
+    std::erase_if(having, misses_target);
+    if (having.empty() || view().all.size() == 1) return;
+    const Timelines rivals = DropSuperseded(having, transitions_, now_);
     Choose(rivals);
-    if (rivals.size() == 1) return;
     ChoiceSyntax syntax = SyntaxOf(request_);
     syntax.target = target.time ? "--at-time " + FormatTime(*target.time)
                                 : "--at-revision " + std::to_string(target.revision.value());
+    for (const Timeline& other : having) {
+      if (rivals.size() > 1 || other.backup_id == rivals.front().backup_id) continue;
+      resolution_.remarks.push_back(HistoryRisk("a former timeline also has this recovery point: " +
+                                                DescribeChoice(other, syntax, now_)));
+    }
+    if (rivals.size() == 1) return;
     resolution_.doubt =
         AskAmong(DescribeDivergence(rivals) + ", and " + syntax.target + " is on more than one",
                  rivals, syntax, now_);

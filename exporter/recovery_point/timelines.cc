@@ -99,6 +99,7 @@ Status AddTimelinesOfLine(ArchivedStates& states, const Transitions& transitions
     ListedTimeline* newer = oldest.contains(era) ? &timelines[oldest[era]] : nullptr;
     // Without an archive, only the revisions or a recorded loss show a rollback.
     const bool is_before_loss = newer != nullptr && transitions.IsAfterLoss(*newer) &&
+                                base->cluster_id == transitions.loss.value().before.cluster_id &&
                                 base->started < transitions.loss.value().before.at;
     if (newer != nullptr && base->revision <= newer->last_revision && !is_before_loss) {
       newer->backups.insert(base->id);
@@ -125,6 +126,10 @@ Status AddTimelinesOfLine(ArchivedStates& states, const Transitions& transitions
     timelines.push_back(std::move(timeline));
   }
   return {};
+}
+
+bool StartedAfter(const Timeline& earlier, const Timeline& later) {
+  return earlier.time <= later.began + archive::kOverlapMin;
 }
 
 bool StartedBeside(const Timeline& original, const Timeline& other) {
@@ -200,7 +205,7 @@ bool IsReplacedByRestore(const Timeline& earlier, const Timeline& later,
   const bool is_lost = loss && loss->before.cluster_id == earlier.cluster_id &&
                        loss->found.cluster_id == later.cluster_id;
   // A rehearsal is recorded like any other restore, but the original keeps running.
-  if (later.cluster_id == earlier.cluster_id || is_lost || StartedBeside(earlier, later)) {
+  if (later.cluster_id == earlier.cluster_id || is_lost || !StartedAfter(earlier, later)) {
     return false;
   }
   return transitions.lineage.AreRelated(later.cluster_id, earlier.cluster_id) ||
@@ -211,7 +216,13 @@ bool IsSuperseded(const Timeline& earlier, const Timeline& later, const Transiti
                   WallTime now) {
   if (!later.has_writes()) return false;
   if (IsReplacedByRestore(earlier, later, transitions)) return true;
-  if (earlier.is_given_up && !later.is_given_up) return true;
+  // Without an archive, the cluster that an undo brings back seems to have run all along.
+  const bool is_undone = earlier.cluster_id != later.cluster_id &&
+                         transitions.lineage.AreRelated(earlier.cluster_id, later.cluster_id) &&
+                         !StartedBeside(earlier, later);
+  if (earlier.is_given_up && !later.is_given_up && (StartedAfter(earlier, later) || is_undone)) {
+    return true;
+  }
   if (transitions.IsAfterLoss(later) && !transitions.IsAfterLoss(earlier)) return false;
   const Seconds age_max = StartedBeside(earlier, later) ? kOriginalAgeMax : Seconds(kRivalAgeMax);
   return std::min(later.time, now) - earlier.time > age_max;

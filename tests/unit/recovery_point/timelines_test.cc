@@ -303,6 +303,11 @@ TEST(IsSuperseded, TellsARestoreFromARehearsal) {
   restored.began = original.time - Seconds(60);
   restored.time = original.time + hours(48);
   EXPECT_FALSE(IsSuperseded(original, restored, {}, now)) << "both ran at the same time";
+  Timeline reverted = original;
+  reverted.began = restored.began + hours(1);
+  reverted.time = restored.time - hours(1);
+  reverted.is_given_up = true;
+  EXPECT_FALSE(IsSuperseded(reverted, restored, {}, now)) << "it began during the rehearsal";
   restored.time = original.time + kOriginalAgeMax + hours(1);
   EXPECT_TRUE(IsSuperseded(original, restored, {}, now));
 }
