@@ -9,6 +9,7 @@
 
 #include "exporter/backup/local_forms.h"
 #include "exporter/backup/manifest_proof.h"
+#include "exporter/backup/scratch_note.h"
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/sha256.h"
 #include "exporter/base/text.h"
@@ -219,6 +220,15 @@ Status LocateOnTimeline(const Request& request, const Locator& locate, const Env
   return {};
 }
 
+// What the downloaded backup and the assembled state take in TMPDIR.
+std::uint64_t CountScratchBytes(Files& files, const Location& found) {
+  const std::uint64_t downloaded = found.scratch && found.manifest ? found.manifest->size_bytes : 0;
+  if (!found.assembled) return downloaded;
+  const auto file = files.Open(found.assembled->path());
+  const Result<FileState> state = file.ok() ? (*file)->State() : file.error();
+  return downloaded + (state.ok() ? state->size_bytes : 0);
+}
+
 Result<Location> Locate(Request request, const Env& env) {
   if (const std::string id = IdOfMarker(request.source); !id.empty()) {
     if (request.is_plain_file || request.cluster == nullptr) {
@@ -237,6 +247,8 @@ Result<Location> Locate(Request request, const Env& env) {
   }
   WARDEN_RETURN_IF_ERROR(NamesBackup(request.source) ? LocateBackup(request, env, found)
                                                      : LocateFile(request, env, found));
+  found.scratch_note =
+      backup::NoteScratchFiles(env.files, found.backup_dir, CountScratchBytes(env.files, found));
   if (!found.point && found.manifest) {
     found.point = PointOfBackup(*found.manifest, request.target);
     if (found.target && found.target->revision) found.point->revision = *found.target->revision;

@@ -96,8 +96,9 @@ struct Location {
   // `revision`; may be null. `assembled` then has only the changes after it, or is null.
   std::shared_ptr<const archive::OpenSnapshot> base = {};
   std::int64_t revision = 0;
-  std::shared_ptr<TemporaryDirectory> scratch = {};  // holds copies that are not kept
-  std::string name = {};                             // describes the state in messages
+  std::shared_ptr<TemporaryDirectory> scratch = {};       // holds copies that are not kept
+  std::shared_ptr<TemporaryDirectory> scratch_note = {};  // see backup::NoteScratchFiles
+  std::string name = {};                                  // describes the state in messages
   // The target within the snapshot; nullopt: the target of the request.
   std::optional<RecoveryTarget> target = {};
   Status unwritten = {};  // why "latest" is a backup, although the archive has a newer state
