@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <map>
 #include <set>
 
 #include "exporter/archive/bases.h"
@@ -16,25 +15,22 @@ class CutPlanner {
  public:
   CutPlanner(const std::vector<backup::Brief>& backups, const ArchiveListing& archive,
              const Eras& eras, const std::vector<backup::Brief>& keep_from)
-      : backups_(backups), archive_(archive), eras_(eras) {
-    for (const Chain& chain : archive_.chains) {
-      protected_bases_[chain.id] = FindProtectedBase(chain, keep_from);
-    }
-  }
+      : backups_(backups), archive_(archive), eras_(eras), keep_from_(keep_from) {}
 
   std::vector<WindowCut> Plan() && {
+    for (const backup::Brief& each : backups_) {
+      if (HasArchiveHold(each)) pinned_.insert(each.id);
+    }
     for (const Chain& chain : archive_.chains) {
       if (chain.is_fetched()) continue;
+      const backup::Brief* last = FindProtectedBase(chain);
       const auto bases = BasesOf(chain);
       for (const backup::Brief* base : bases) {
-        if (*base->revision > LimitOf(chain)) break;
-        if (HasArchiveHold(*base) || base == bases.back() ||
-            base == protected_bases_.at(chain.id)) {
-          AddCut(chain, *base);
-        }
+        if (HasArchiveHold(*base) || base == bases.back() || base == last) AddCut(chain, base);
+        if (base == last) break;
       }
     }
-    AddLastCut();
+    if (!archive_.chains.empty()) AddCut(archive_.chains.back(), nullptr);
     return std::move(cuts_);
   }
 
@@ -45,8 +41,7 @@ class CutPlanner {
 
   // The base after which the chain must stay. It may be newer than an archive that has stopped.
   // nullptr: the chain has none, so nothing can be restored from it.
-  const backup::Brief* FindProtectedBase(const Chain& chain,
-                                         const std::vector<backup::Brief>& keep_from) const {
+  const backup::Brief* FindProtectedBase(const Chain& chain) const {
     // After a restart, a chain continues from the base of one before it.
     std::vector<const backup::Brief*> bases = BackupsOn(chain, kAnyRevision, backups_, eras_);
     for (const Chain* earlier : archive_.ListFollowed(chain)) {
@@ -54,20 +49,12 @@ class CutPlanner {
       bases.insert(bases.begin(), more.begin(), more.end());
     }
     if (bases.empty()) return nullptr;
-    std::int64_t limit = kAnyRevision;
-    for (const backup::Brief& each : keep_from) {
-      if (eras_.At(each.cluster_id, each.created) == eras_.Of(chain) &&
-          each.revision >= bases.front()->revision) {
-        limit = std::min(limit, each.revision.value_or(0));
-      }
+    for (const backup::Brief& each : keep_from_) {
+      if (eras_.At(each.cluster_id, each.created) != eras_.Of(chain)) continue;
+      if (each.revision < bases.front()->revision) continue;
+      std::erase_if(bases, [&](const auto* base) { return base->revision > each.revision; });
     }
-    std::erase_if(bases, [&](const backup::Brief* base) { return base->revision > limit; });
     return bases.back();
-  }
-
-  std::int64_t LimitOf(const Chain& chain) const {
-    const backup::Brief* base = protected_bases_.at(chain.id);
-    return base == nullptr ? kAnyRevision : base->revision.value_or(0);
   }
 
   // Returns the newest revision of the chain that is gone after this cut.
@@ -86,66 +73,42 @@ class CutPlanner {
     return is_whole ? kAnyRevision : dropped;
   }
 
-  std::int64_t DropUnprotected(const Chain& chain, WindowCut& cut) {
-    const bool is_whole = !chain.is_open() && &chain != &archive_.chains.back() &&
-                          archive_.NewestOf(chain) <= LimitOf(chain);
-    return DropSegments(chain, LimitOf(chain), is_whole, cut);
-  }
-
-  void AddCut(const Chain& at, const backup::Brief& base) {
-    WindowCut cut{.summary = {.base = base.id}, .plan = {}};
-    cut.plan.hold = {base.id};
-    std::set<std::string> unneeded;
-    std::set<std::string> needed = {base.id};  // two chains can share a base
+  // Without a `base`, the cut also unpins the bases whose segments must stay or are gone. A quiet
+  // or stopped archive has nothing more to drop, and its pins would block backups.
+  void AddCut(const Chain& at, const backup::Brief* base) {
+    WindowCut cut;
+    std::set<std::string> needed;  // two chains can share a base
     for (const Chain& chain : archive_.chains) {
-      std::int64_t dropped = 0;
-      if (&chain == &at) {
-        dropped = DropSegments(chain, base.revision.value_or(0), false, cut);
-      } else if (&chain < &at && !chain.is_fetched() && !chain.is_open()) {
-        dropped = DropUnprotected(chain, cut);
+      const bool is_cut = &chain <= &at && !chain.is_fetched();
+      const backup::Brief* from =
+          &chain == &at && base != nullptr ? base : FindProtectedBase(chain);
+      const std::int64_t until = from != nullptr ? from->revision.value_or(0) : kAnyRevision;
+      const bool is_whole = &chain != &at && !chain.is_open() && archive_.NewestOf(chain) <= until;
+      const std::int64_t dropped = is_cut ? DropSegments(chain, until, is_whole, cut) : 0;
+      if (is_cut && !is_whole && until <= archive_.NewestOf(chain) && from != nullptr) {
+        if (needed.insert(from->id).second) cut.plan.hold.push_back(from->id);
       }
+      if (is_cut && base == nullptr) continue;
       for (const backup::Brief* each : BasesOf(chain)) {
-        (each->revision < dropped ? unneeded : needed).insert(each->id);
+        if (each->revision >= dropped) needed.insert(each->id);
       }
     }
-    if (cut.plan.old_segments.empty() && cut.plan.old_chains.empty()) return;
-    std::ranges::set_difference(unneeded, needed, std::back_inserter(cut.plan.release));
+    std::ranges::set_difference(pinned_, needed, std::back_inserter(cut.plan.release));
+    const bool drops = !cut.plan.old_segments.empty() || !cut.plan.old_chains.empty();
+    if (!drops && (base != nullptr || cut.plan.release.empty())) return;
+    for (const std::string& id : cut.plan.release) pinned_.erase(id);
+    pinned_.insert(cut.plan.hold.begin(), cut.plan.hold.end());
+    cut.summary.base = base != nullptr ? base->id : "";
     cut.summary.released = cut.plan.release;
     cuts_.push_back(std::move(cut));
-  }
-
-  // A quiet or stopped archive has no more segments to drop, and its pins would block backups.
-  void AddLastCut() {
-    WindowCut cut;
-    std::set<std::string> needed;
-    for (const Chain& chain : archive_.chains) {
-      if (chain.is_fetched()) {
-        for (const backup::Brief* each : BasesOf(chain)) needed.insert(each->id);
-        continue;
-      }
-      DropUnprotected(chain, cut);
-      const backup::Brief* base = protected_bases_.at(chain.id);
-      if (base == nullptr || base->revision > archive_.NewestOf(chain)) continue;
-      if (needed.insert(base->id).second) cut.plan.hold.push_back(base->id);
-    }
-    std::set<std::string> pinned;  // after the earlier cuts
-    for (const backup::Brief& each : backups_) {
-      if (HasArchiveHold(each)) pinned.insert(each.id);
-    }
-    for (const WindowCut& earlier : cuts_) {
-      pinned.insert(earlier.summary.base);
-      for (const std::string& id : earlier.plan.release) pinned.erase(id);
-    }
-    std::ranges::set_difference(pinned, needed, std::back_inserter(cut.plan.release));
-    cut.summary.released = cut.plan.release;
-    if (cut.summary.bytes > 0 || !cut.plan.release.empty()) cuts_.push_back(std::move(cut));
   }
 
   const std::vector<backup::Brief>& backups_;
   const ArchiveListing& archive_;
   const Eras& eras_;
-  std::map<std::string, const backup::Brief*> protected_bases_;  // by chain
-  std::set<std::string> dropped_;                                // segments and chains
+  const std::vector<backup::Brief>& keep_from_;
+  std::set<std::string> pinned_;   // the bases, after the cuts so far
+  std::set<std::string> dropped_;  // segments and chains
   std::vector<WindowCut> cuts_;
 };
 

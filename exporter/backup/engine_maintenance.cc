@@ -32,8 +32,7 @@ Nanoseconds Engine::Maintain(const Settings& settings, const std::vector<Job>& h
 
   // The archive can add a backup too, when it keeps the state before a mass deletion.
   const bool compresses = needs_compression_ || housekeeper.IsShortOfSpace();
-  const Status compressed =
-      compresses ? housekeeper.CompressOlderBackups(tried_to_compress_) : Status();
+  const Status compressed = compresses ? housekeeper.CompressBackups(tried_to_compress_) : Status();
   const Status reclaimed =
       compressed.code() == Code::kAborted ? compressed : housekeeper.OffloadForHeadroom();
   if (!is_awaited_()) housekeeper.LendRoomToArchive();
@@ -45,9 +44,7 @@ Nanoseconds Engine::Maintain(const Settings& settings, const std::vector<Job>& h
   if (failure.ok()) failure = compressed;
   if (failure.ok()) failure = released;
   if (!failure.ok() && !stop.stop_requested() && failure.message() != last_failure_) {
-    context_.env.log.Log(LogLevel::kWarn,
-                         reclaimed.ok() ? "cannot reduce the disk use of the backups"
-                                        : "cannot make room for the next backup",
+    context_.env.log.Log(LogLevel::kWarn, "cannot reduce the disk use of the backups",
                          {{"etcd_cluster", cluster_name_}, {"error", failure}});
   }
   last_failure_ = failure.ok() ? "" : failure.message();

@@ -49,9 +49,11 @@ class Housekeeper {
   // Lets the archive use as much of the next snapshot's room as that snapshot can win back.
   void LendRoomToArchive();
 
-  // Compresses the backups other than the newest that are not in `tried`, and adds them to it.
-  // Returns kAborted if it yielded to other jobs.
-  Status CompressOlderBackups(std::set<std::string>& tried);
+  // Compresses the backups that are not in `tried`, and adds them to it. Spares the newest and
+  // those about to be read, and returns kAborted if it yields to other jobs. With `to_fit`, it does
+  // neither, because history would go instead, and stops once that request fits.
+  Status CompressBackups(std::set<std::string>& tried,
+                         const std::optional<disk::Request>& to_fit = {});
 
   // Removes the pins of the incidents before the newest `retention.keep_incidents`.
   Status ReleaseAlertPins(const std::vector<Job>& history);
@@ -59,13 +61,12 @@ class Housekeeper {
  private:
   Result<SummaryPtr> ReadSummary() const;
   disk::Budget BudgetOfNewestBackup() const;
-  bool HasRoomFor(const disk::Request& request) const;
-  bool CompressToFit(const Summary& summary, const disk::Request& request,
-                     std::set<std::string>& tried);
 
   const Context context_;
   mutable std::optional<disk::Budget> budget_;  // of the newest backup
 };
+
+bool HasRoomFor(const Housekeeper::Context& context, const disk::Request& request);
 
 // The last good snapshot, or nullptr. After a clock step, that is not the one with the latest date.
 const Brief* FindCurrentBackup(const Summary& summary, WallTime now);

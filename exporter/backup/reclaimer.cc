@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "exporter/backup/loss_record.h"
-#include "exporter/backup/projection.h"
 #include "exporter/backup/prune.h"
 #include "exporter/backup/schedule.h"
 #include "exporter/backup/scratch_note.h"
@@ -63,19 +62,6 @@ bool IsOverdue(const Housekeeper::Context& context, const Summary& summary) {
          LatestDue(context.config.schedules, now).value_or(now - std::chrono::days(1));
 }
 
-// What compressing the newest backup would take and free, if it shrinks like the one before.
-struct Compression {
-  std::uint64_t needs = 0;
-  std::uint64_t frees = 0;  // on the low side
-};
-Compression EstimateCompression(const Housekeeper::Context& context, const Summary& summary) {
-  const Brief* current = FindCurrentBackup(summary, context.env.clock.Now());
-  const double ratio = context.config.disk.compress ? MeasureCompression(summary).value_or(1) : 1;
-  if (current == nullptr || current->local.form != LocalForm::kPlain || ratio <= 2) return {};
-  const auto size = static_cast<std::uint64_t>(static_cast<double>(current->size_bytes) / ratio);
-  return {.needs = size + size / 2, .frees = current->size_bytes - 2 * size};
-}
-
 bool WasLastSnapshotBad(const Summary& summary, WallTime now) {
   const auto last = std::ranges::find_if(summary.backups, [&](const Brief& each) {
     return !each.is_assembled && !each.IsFromFuture(now);
@@ -85,52 +71,48 @@ bool WasLastSnapshotBad(const Summary& summary, WallTime now) {
 
 }  // namespace
 
-Status Reclaimer::Run(const Compress& compress) {
-  WARDEN_ASSIGN_OR_RETURN(const disk::Space space, Measure());
-  // Without a daily attempt, another program's writes could pass for file system snapshots forever.
-  if (Thinning record = LoadThinning(); record.awaited_free_bytes) {
-    const Nanoseconds age = context_.env.clock.Now() - record.last().value_or(WallTime());
-    if (space.free_bytes >= record.awaited_free_bytes ||
-        std::chrono::abs(age) >= std::chrono::days(1)) {
-      record.awaited_free_bytes.reset();
-      WARDEN_RETURN_IF_ERROR(SaveThinning(record));
-    }
+Status Reclaimer::Run(const std::function<bool(const disk::Request&)>& compress) {
+  if (Thinning record = LoadThinning(); record.awaited_free_bytes && !IsStalled()) {
+    record.awaited_free_bytes.reset();
+    WARDEN_RETURN_IF_ERROR(SaveThinning(record));
   }
-  // Each step changes what the next can be. None is repeated, so this ends.
-  while (true) {
-    WARDEN_ASSIGN_OR_RETURN(const ReclaimOptions options, ListOptions(cluster_.has_value()));
-    if (compress && compress(*summary_, Goal(options))) continue;
+  // Each step changes what the next can be. Only an offload is repeated, and not for long.
+  for (int waits = 0; true;) {
+    WARDEN_ASSIGN_OR_RETURN(const ReclaimOptions options, ListOptions());
+    if (compress && compress(Goal(options))) continue;
     WARDEN_ASSIGN_OR_RETURN(const ReclaimSteps plan, Plan(options));
-    if (plan.empty()) return refusal_;
+    if (plan.empty()) return {};
     const ReclaimStep& step = plan.front();
-    if (step.kind == Kind::kOffload) tried_offloads_.insert(step.id);
     if (step.kind == Kind::kCutArchive) tried_cuts_.insert(step.id);
     Status done = ExecuteAndRecord(step, plan.size() == 1);
     if (done.ok()) continue;
-    // Our own upload is no reason to delete a backup that can be offloaded after it.
+    if (step.kind != Kind::kOffload || context_.env.stop.stop_requested()) return done;
     const Code code = done.code();
-    const bool can_wait = code == Code::kAborted && (!cluster_ || !IsOverdue(context_, *summary_));
-    if (step.kind != Kind::kOffload || can_wait || context_.env.stop.stop_requested()) return done;
+    if (code == Code::kAborted) {
+      if (member_ == nullptr || HasRoomFor(context_, disk::NextSnapshot(budget_))) return done;
+      Pause(context_.poll, context_.env.stop);
+      if (++waits < kBusyDestinationPolls) continue;
+      // Our own upload is no reason to delete a backup that can be offloaded after it.
+      if (!IsOverdue(context_, *summary_)) return done;
+    }
     // Other backups may still be offloaded, unless the destination itself has failed.
-    is_destination_down_ = code != Code::kDataLoss && code != Code::kNotFound &&
-                           code != Code::kFailedPrecondition && code != Code::kResourceExhausted;
+    not_offloadable_.insert(step.id);
+    if (code != Code::kDataLoss && code != Code::kNotFound && code != Code::kFailedPrecondition) {
+      not_offloadable_.insert(options.offload.ids.begin(), options.offload.ids.end());
+    }
     offload_failure_ = std::move(done);
   }
 }
 
-Result<bool> Reclaimer::Preview() {
-  WARDEN_ASSIGN_OR_RETURN(const ReclaimOptions options, ListOptions(true));
-  WARDEN_ASSIGN_OR_RETURN(const ReclaimSteps plan, Plan(options));
-  WARDEN_RETURN_IF_ERROR(refusal_);
-  return !plan.empty();
+Status Reclaimer::Preview() {
+  WARDEN_ASSIGN_OR_RETURN(const ReclaimOptions options, ListOptions());
+  return Plan(options).status();
 }
 
 Result<std::uint64_t> Reclaimer::CountReclaimableBytes() {
-  WARDEN_ASSIGN_OR_RETURN(const ReclaimOptions options, ListOptions(true));
-  if (LoadThinning().awaited_free_bytes) return 0;
-  return EstimateCompression(context_, *summary_).frees +
-         SumBytes(ListSteps(summary_->backups, options,
-                            follows_bad_snapshot_ ? Kind::kDeleteQuarantined : Kind::kDelete));
+  WARDEN_ASSIGN_OR_RETURN(const ReclaimOptions options, ListOptions());
+  const Kind limit = follows_bad_snapshot_ ? Kind::kDeleteQuarantined : Kind::kDelete;
+  return SumBytes(ListSteps(summary_->backups, options, std::min(limit, FindLimit())));
 }
 
 // ZFS and btrfs report freed space late, so whatever has left the directory counts as free.
@@ -143,7 +125,7 @@ Result<disk::Space> Reclaimer::Measure() {
   return space;
 }
 
-Result<ReclaimOptions> Reclaimer::ListOptions(bool with_cuts) {
+Result<ReclaimOptions> Reclaimer::ListOptions() {
   Files& files = context_.env.files;
   const config::BackupConfig& config = context_.config;
   ReclaimOptions options{
@@ -151,7 +133,7 @@ Result<ReclaimOptions> Reclaimer::ListOptions(bool with_cuts) {
       .now = context_.now};
   // This comes first, because the archive may pin a backup when it looks for mass deletions.
   const auto archive = context_.sources.archive.lock();
-  if (with_cuts && archive && config.disk.when_full == config::WhenFull::kThin) {
+  if (archive && config.disk.when_full == config::WhenFull::kThin) {
     options.cuts = archive->ListCuts()
                        .IgnoreError("a broken archive must not stop backups, and reports itself")
                        .value_or(std::vector<ArchiveCut>());
@@ -160,34 +142,40 @@ Result<ReclaimOptions> Reclaimer::ListOptions(bool with_cuts) {
   WARDEN_ASSIGN_OR_RETURN(summary_,
                           SummaryCache::Of(files, context_.directory)->Read(Freshness::kFiles));
   if (WasLastSnapshotBad(*summary_, context_.env.clock.Now())) follows_bad_snapshot_ = true;
-  // The cluster may have been wiped since the last backup, with nothing on record yet.
-  const auto loss = FindOpenLoss(files, context_.directory, cluster_);
+  // Only the state of a member rules out a wipe since the last backup, so expiry needs one.
+  std::optional<diagnosis::DataMark> mark;
+  if (member_ != nullptr) {
+    mark = {.cluster_id = member_->cluster_id,
+            .revision = member_->revision,
+            .at = context_.env.clock.Now()};
+  }
+  const auto loss = FindOpenLoss(files, context_.directory, mark);
   if (loss.ok() && *loss) {
     options.loss_after = (*loss)->before.at;
-  } else if (loss.ok() && CheckRetentionMayDelete(files, context_.directory).ok()) {
+  } else if (mark && loss.ok() && CheckRetentionMayDelete(files, context_.directory).ok()) {
     WARDEN_ASSIGN_OR_RETURN(options.expired, FindExpired(context_, *summary_));
   }
   if (context_.sources.offloader && config.disk.when_full != config::WhenFull::kRefuse) {
     WARDEN_ASSIGN_OR_RETURN(options.offload, context_.sources.offloader->ListCandidates());
-    std::erase_if(options.offload.ids, [&](const std::string& id) {
-      return is_destination_down_ || tried_offloads_.contains(id);
-    });
+    for (const std::string& id : not_offloadable_) options.offload.ids.erase(id);
   }
   return options;
 }
 
 Reclaimer::Kind Reclaimer::FindLimit() const {
-  if (!cluster_ || context_.config.disk.when_full != config::WhenFull::kThin) return Kind::kOffload;
-  if (LoadThinning().awaited_free_bytes) return Kind::kOffload;
+  if (context_.config.disk.when_full != config::WhenFull::kThin) return Kind::kOffload;
+  if (IsStalled()) return Kind::kOffload;
   if (context_.expects_quarantine) return Kind::kDeleteQuarantined;
   return IsOverdue(context_, *summary_) ? Kind::kDeletePending : Kind::kDelete;
 }
 
 disk::Request Reclaimer::Goal(const ReclaimOptions& options) const {
-  if (!cluster_) return disk::Headroom(budget_);
+  if (member_ == nullptr) return disk::Headroom(budget_);
   disk::Request goal = disk::NextSnapshot(budget_);
   // After a bad snapshot, the next one takes its place, and costs nothing more.
-  if (!context_.config.archive || follows_bad_snapshot_) return goal;
+  if (follows_bad_snapshot_) return goal;
+  // Without an archive, the margin is the room to compress this backup when the next is due.
+  if (!context_.config.archive && !context_.config.disk.compress) return goal;
   // A busy archive needs about as much as since the last backup. It gets that only at the cost of
   // its own older part, or a write storm would trade backups for room that is never used.
   std::uint64_t older = 0;
@@ -199,70 +187,40 @@ disk::Request Reclaimer::Goal(const ReclaimOptions& options) const {
   return goal;
 }
 
+// No steps: the snapshot fits, and nothing more can be done for the archive.
 Result<ReclaimSteps> Reclaimer::Plan(const ReclaimOptions& options) {
   WARDEN_ASSIGN_OR_RETURN(disk::Space space, Measure());
   const auto choose = [&](const ReclaimSteps& steps) {
     return ChooseSteps(steps, disk::Shortfall(disk::NextSnapshot(budget_), space),
                        disk::Shortfall(Goal(options), space));
   };
-  refusal_ = {};
-  ReclaimSteps lossless = ListSteps(summary_->backups, options, Kind::kOffload);
-  // Only a member's current state can rule out data loss, so nothing expires between backups.
-  if (!cluster_) std::erase_if(lossless, [](const auto& s) { return s.kind == Kind::kExpire; });
-  if (ReclaimSteps plan = choose(lossless); !plan.empty()) return plan;
+  ReclaimSteps steps = ListSteps(summary_->backups, options, Kind::kOffload);
+  if (ReclaimSteps plan = choose(steps); !plan.empty() || member_ == nullptr) return plan;
 
   const std::uint64_t missing = disk::Shortfall(disk::NextSnapshot(budget_), space);
-  const Kind limit = FindLimit();
-  if (limit == Kind::kOffload) {
-    if (missing == 0) return ReclaimSteps();
-    if (cluster_ && !options.offload.pending.empty()) {
-      refusal_ = {Code::kFailedPrecondition, "backups that await their upload cannot be offloaded"};
-    }
-    if (!offload_failure_.ok()) {
-      refusal_ = {Code::kFailedPrecondition, "it failed to " + offload_failure_.message()};
-    }
-    if (cluster_ && LoadThinning().awaited_free_bytes) refusal_ = DeletingFreedNothing();
-    return ReclaimSteps();
-  }
   if (!IsOverdue(context_, *summary_)) {
     space.free_bytes += MeasureTemporaryFiles(context_.env.files, context_.directory);
     space.reserved_bytes = 0;
   }
-  const ReclaimSteps steps = ListSteps(summary_->backups, options, limit);
+  steps = ListSteps(summary_->backups, options, FindLimit());
   if (ReclaimSteps plan = choose(steps); !plan.empty() || missing == 0) return plan;
-  // The newest backup may lack only the room to be compressed.
-  const Compression compression = EstimateCompression(context_, *summary_);
-  if (SumBytes(steps) + compression.frees >= missing) {
-    const std::uint64_t lacking =
-        disk::Shortfall({disk::Purpose::kUpkeep, compression.needs, budget_}, space);
-    if (ReclaimSteps plan = ChooseSteps(steps, lacking, lacking); !plan.empty()) return plan;
-  }
 
-  std::string why = "running uploads, drills or commands use the space";
-  if (disk::Shortfall(disk::NextSnapshot(budget_), space) > 0) {
-    why = fmt::format("only {} may be given up, so free at least {}", FormatBytes(SumBytes(steps)),
-                      FormatBytes(missing - SumBytes(steps)));
-    if (context_.expects_quarantine) {
-      why += "; a snapshot that will be quarantined displaces no good backup";
-    } else if (limit != Kind::kDeletePending && !options.offload.pending.empty()) {
-      why += "; backups that await their upload stay until the newest backup is too old";
-    }
+  if (IsStalled()) return DeletingFreedNothing();
+  const std::uint64_t possible = SumBytes(steps);
+  if (disk::Shortfall(disk::NextSnapshot(budget_), space) <= possible) {
+    return Status(Code::kFailedPrecondition, "running uploads, drills or commands use the space");
   }
-  refusal_ = {Code::kFailedPrecondition, why};
-  return ReclaimSteps();
+  std::string why = fmt::format("only {} may be given up, so free at least {}",
+                                FormatBytes(possible), FormatBytes(missing - possible));
+  if (context_.expects_quarantine) why += "; a quarantined snapshot displaces no good backup";
+  if (!options.offload.pending.empty()) why += "; some backups await their upload";
+  if (!offload_failure_.ok()) why += "; it failed to " + offload_failure_.message();
+  return Status(Code::kFailedPrecondition, why);
 }
 
 Status Reclaimer::Execute(const ReclaimStep& step) const {
-  const std::stop_token& stop = context_.env.stop;
   if (step.kind == Kind::kOffload) {
-    Status offloaded = context_.sources.offloader->Offload(step.id, stop);
-    for (int waited = 0; offloaded.code() == Code::kAborted && waited < kBusyDestinationPolls &&
-                         cluster_ && !Fits() && !stop.stop_requested();
-         ++waited) {
-      Pause(context_.poll, stop);
-      offloaded = context_.sources.offloader->Offload(step.id, stop);
-    }
-    WARDEN_RETURN_IF_ERROR(offloaded);
+    WARDEN_RETURN_IF_ERROR(context_.sources.offloader->Offload(step.id, context_.env.stop));
   } else if (step.kind == Kind::kCutArchive) {
     const auto archive = context_.sources.archive.lock();
     if (!archive) return {Code::kAborted, "the archive has stopped"};
@@ -297,8 +255,7 @@ Status Reclaimer::Execute(const ReclaimStep& step) const {
 Status Reclaimer::ExecuteAndRecord(const ReclaimStep& step, bool is_last) {
   // A small cut is made for the bases that it releases, so their removal shows whether it helped.
   if (step.is_lossless() && !free_before_) return Execute(step);
-  const Thinning before = LoadThinning();
-  Thinning record = before;
+  Thinning record = LoadThinning();
   if (!step.is_lossless()) {
     (step.kind == Kind::kCutArchive ? record.archive_shortened : record.backup_deleted) =
         context_.env.clock.Now();
@@ -308,9 +265,7 @@ Status Reclaimer::ExecuteAndRecord(const ReclaimStep& step, bool is_last) {
   if (!free_before_) {
     WARDEN_ASSIGN_OR_RETURN(free_before_, context_.env.files.FreeBytes(context_.directory));
   }
-  Status done = Execute(step);
-  if (done.code() == Code::kAborted) SaveThinning(before).IgnoreError("the alert is then spurious");
-  WARDEN_RETURN_IF_ERROR(done);
+  WARDEN_RETURN_IF_ERROR(Execute(step));
   if (!saved.ok()) WARDEN_RETURN_IF_ERROR(SaveThinning(record));
 
   unconfirmed_bytes_ += step.bytes;
@@ -324,7 +279,8 @@ Status Reclaimer::AwaitFreeBytes(std::uint64_t bytes) const {
   for (int waited = 0; waited < kFreedSpacePolls; ++waited) {
     const Result<std::uint64_t> free = context_.env.files.FreeBytes(context_.directory);
     if (free.ok() && *free >= bytes) return {};
-    if (Fits() || context_.env.stop.stop_requested()) return DeletingFreedNothing();
+    if (HasRoomFor(context_, disk::NextSnapshot(budget_)) || context_.env.stop.stop_requested())
+      return DeletingFreedNothing();
     Pause(context_.poll, context_.env.stop);
   }
   Thinning record = LoadThinning();
@@ -333,8 +289,13 @@ Status Reclaimer::AwaitFreeBytes(std::uint64_t bytes) const {
   return DeletingFreedNothing();
 }
 
-bool Reclaimer::Fits() const {
-  return disk::CheckSpace(context_.env.files, context_.directory, disk::NextSnapshot(budget_)).ok();
+// Without a daily attempt, another program's writes could pass for file system snapshots forever.
+bool Reclaimer::IsStalled() const {
+  const Thinning record = LoadThinning();
+  const Result<std::uint64_t> free = context_.env.files.FreeBytes(context_.directory);
+  const Nanoseconds age = context_.env.clock.Now() - record.last().value_or(WallTime());
+  return free.ok() && *free < record.awaited_free_bytes &&
+         std::chrono::abs(age) < std::chrono::days(1);
 }
 
 Thinning Reclaimer::LoadThinning() const {

@@ -10,27 +10,23 @@
 #include "exporter/backup/housekeeper.h"
 #include "exporter/backup/reclaim_plan.h"
 #include "exporter/backup/thinning.h"
-#include "exporter/diagnosis/data_loss.h"
 
 namespace warden::backup {
 
 // Create one for each attempt to free space. `context` must outlive it.
 class Reclaimer {
  public:
-  // `cluster` is the state that the snapshot will have. Between backups there is none.
+  // `member` will send the snapshot. Between backups there is none.
   Reclaimer(const Housekeeper::Context& context, const disk::Budget& budget,
-            const std::optional<diagnosis::DataMark>& cluster = {})
-      : context_(context), budget_(budget), cluster_(cluster) {}
-
-  // Compresses some of these backups to make the request fit. Returns whether it did.
-  using Compress = std::function<bool(const Summary&, const disk::Request&)>;
+            const etcd::MemberStatus* member = nullptr)
+      : context_(context), budget_(budget), member_(member) {}
 
   // Makes room for a snapshot and for the archive until the next one; between backups, it only
-  // offloads. Calls `compress`, if set, before each step. An error says why the snapshot may not
-  // fit. kAborted: a destination is busy.
-  Status Run(const Compress& compress = {});
-  // Whether Run would make the snapshot fit. Changes nothing.
-  Result<bool> Preview();
+  // offloads. Before each step, `compress` may make the request fit, and returns whether it has
+  // changed a backup. An error says why the snapshot may not fit. kAborted: a destination is busy.
+  Status Run(const std::function<bool(const disk::Request&)>& compress = {});
+  // Fails unless Run would make the snapshot fit. Changes nothing.
+  Status Preview();
   // How much room the next backup could make.
   Result<std::uint64_t> CountReclaimableBytes();
 
@@ -38,28 +34,26 @@ class Reclaimer {
   using Kind = ReclaimStep::Kind;
 
   Result<disk::Space> Measure();
-  Result<ReclaimOptions> ListOptions(bool with_cuts);
+  Result<ReclaimOptions> ListOptions();
   Kind FindLimit() const;
   disk::Request Goal(const ReclaimOptions& options) const;
   Result<ReclaimSteps> Plan(const ReclaimOptions& options);
   Status Execute(const ReclaimStep& step) const;
   Status ExecuteAndRecord(const ReclaimStep& step, bool is_last);
   Status AwaitFreeBytes(std::uint64_t bytes) const;
-  bool Fits() const;
+  bool IsStalled() const;
   Thinning LoadThinning() const;
   Status SaveThinning(const Thinning& record) const;
 
   const Housekeeper::Context& context_;
   const disk::Budget budget_;
-  const std::optional<diagnosis::DataMark> cluster_;
+  const etcd::MemberStatus* const member_;
   SummaryPtr summary_;                      // set by ListOptions
   std::optional<std::uint64_t> our_share_;  // the free space plus the directory's size, at first
-  std::set<std::string> tried_offloads_;
+  std::set<std::string> not_offloadable_;
   std::set<std::string> tried_cuts_;
   bool follows_bad_snapshot_ = false;  // also once that snapshot is deleted
-  bool is_destination_down_ = false;
   Status offload_failure_;
-  Status refusal_;  // why the last plan does not make the snapshot fit
   // What was removed without a visible effect so far, and the free space before that.
   std::uint64_t unconfirmed_bytes_ = 0;
   std::optional<std::uint64_t> free_before_;

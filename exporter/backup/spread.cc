@@ -7,8 +7,6 @@
 namespace warden::backup {
 namespace {
 
-constexpr std::chrono::minutes kNearDuplicateWithin{15};
-
 using History = std::vector<const Brief*>;  // newest first
 
 std::set<std::string> FindIndispensable(const std::vector<Brief>& backups, int keep_verified_min,
@@ -52,22 +50,6 @@ void AddAnchor(const History& history, Seconds age, WallTime now, Spread& spread
   choose(std::make_reverse_iterator(first_old), history.rend(), spread.successors);
 }
 
-std::set<std::string> FindNearDuplicates(const History& history) {
-  std::set<std::string> ids;
-  const Brief* kept = nullptr;
-  for (const Brief* backup : history) {
-    const bool is_duplicate = kept != nullptr && kept->cluster_id == backup->cluster_id &&
-                              (kept->revision == backup->revision ||
-                               kept->created - backup->created < kNearDuplicateWithin);
-    if (is_duplicate) {
-      ids.insert(backup->id);
-    } else {
-      kept = backup;
-    }
-  }
-  return ids;
-}
-
 }  // namespace
 
 Spread FindSpread(const std::vector<Brief>& backups, const std::set<std::string>& expired,
@@ -79,10 +61,8 @@ Spread FindSpread(const std::vector<Brief>& backups, const std::set<std::string>
       history.push_back(&backup);
     }
   }
-  Spread spread{.indispensable = FindIndispensable(backups, keep_verified_min, now),
-                .anchors = {},
-                .successors = {},
-                .near_duplicates = FindNearDuplicates(history)};
+  Spread spread;
+  spread.indispensable = FindIndispensable(backups, keep_verified_min, now);
   AddAnchor(history, std::chrono::days(1), now, spread);
   AddAnchor(history, std::chrono::weeks(1), now, spread);
   return spread;

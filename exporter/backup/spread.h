@@ -20,8 +20,6 @@ struct Spread {
   std::set<std::string> anchors;
   // The next backups to reach those ages. Without them, the anchors could only grow older.
   std::set<std::string> successors;
-  // A newer backup has the same revision, or was taken within a quarter of an hour.
-  std::set<std::string> near_duplicates;
 };
 
 // `backups` has the newest first. Retention is about to delete the `expired` ones, so nothing may

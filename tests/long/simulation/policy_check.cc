@@ -157,7 +157,9 @@ void PolicyCheck::CheckMoment(const std::string& name) {
   const std::string detail = fmt::format("{}, room {}", name, context_.Room());
   report.Require(task_ == Task::kBackUp, "rule 2: nothing is given up between backups", name);
   const Bytes database = context_.cluster.database_bytes();
-  const Bytes for_archive = config_.archive ? std::max(database / 4, context_.ArchiveBytes()) : 0;
+  const Bytes for_archive = config_.archive || config_.disk.compress
+                                ? std::max(database / 4, context_.ArchiveBytes())
+                                : 0;
   const Bytes missing = database + for_archive + kRecordBytes - context_.Room();
   report.Require(missing > 0, "rule 2: nothing is given up while there is room", detail);
   report.Require(missing > context_.ScratchBytes() + disk_.reader_bytes() || IsOverdue(),
@@ -256,7 +258,6 @@ void PolicyCheck::CheckRefusal() {
   if (setting == WhenFull::kThin) {
     removable += SumBytes(backups, options.quarantined);
     if (!IsKnownToBeCorrupt()) removable += SumThinnable(options);
-    removable += FindEvidentSaving();
     if (!options.pending.empty() && !IsOverdue()) report.Count("room: none, because uploads wait");
     report.Count("room: none, because it would not help");
   }
@@ -277,25 +278,6 @@ void PolicyCheck::CheckCompressed(const std::string& rule) {
     const Bytes bytes = MeasureCompressed(*disk_.Find(config_.directory / (id + ".db")));
     return context_.report.Require(2 * bytes > context_.Room(), rule, id);
   }
-}
-
-// A part of what compressing the newest backup would free, if all backups compress well.
-Bytes PolicyCheck::FindEvidentSaving() const {
-  const StoredBackups& backups = context_.inventory.Scan();
-  bool has_compressed = false;
-  for (const auto& [id, stored] : backups) {
-    const Disk::File* plain = disk_.Find(config_.directory / (id + ".db"));
-    const Bytes bytes = plain != nullptr ? MeasureCompressed(*plain) : stored.local_bytes;
-    if (4 * bytes > static_cast<Bytes>(stored.manifest.size_bytes)) return 0;
-    has_compressed = has_compressed || (plain == nullptr && bytes > 0);
-  }
-  if (!has_compressed) return 0;
-  const StoredBackup& newest = backups.rbegin()->second;
-  const bool is_current = newest.is_good() && !newest.manifest.is_assembled() &&
-                          newest.manifest.created <= context_.clock.Now();
-  return is_current && newest.is_plain
-             ? std::min(newest.local_bytes, context_.cluster.database_bytes()) / 3
-             : 0;
 }
 
 bool PolicyCheck::WasInterrupted() const {

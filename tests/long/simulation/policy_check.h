@@ -61,7 +61,6 @@ class PolicyCheck {
   void CheckCompressed(const std::string& rule);
   void CheckUploads();
   Bytes SumThinnable(const Options& options) const;
-  Bytes FindEvidentSaving() const;
   Ids FindDueAtDestination() const;  // may include too many
   bool IsBase(const std::string& id) const;
   bool IsOverdue() const;

@@ -7,20 +7,7 @@
 
 namespace warden::simulation {
 
-namespace {
-
 using config::WhenFull;
-
-bool HasIncompressibleBackup(const HostContext& context) {
-  return std::ranges::any_of(context.inventory.Scan(), [&](const auto& each) {
-    const auto& [id, stored] = each;
-    const Disk::File* plain = context.host.disk().Find(context.host.directory() / (id + ".db"));
-    const Bytes bytes = plain != nullptr ? MeasureCompressed(*plain) : stored.local_bytes;
-    return 4 * bytes > static_cast<Bytes>(stored.manifest.size_bytes);
-  });
-}
-
-}  // namespace
 
 SpaceCheck::SpaceCheck(const HostContext& context, PolicyCheck& policy)
     : context_(context),
@@ -37,9 +24,7 @@ void SpaceCheck::BeforeTask(Task task) {
 void SpaceCheck::AfterTask() {
   Report& report = context_.report;
   if (policy_.has_given_up_history() && !policy_.WasInterrupted()) {
-    Bytes needed = context_.cluster.database_bytes() - 2 * kRecordBytes;
-    // The host cannot know in advance that the newest backup no longer compresses.
-    if (config_.disk.compress && HasIncompressibleBackup(context_)) needed = 0;
+    const Bytes needed = context_.cluster.database_bytes() - 2 * kRecordBytes;
     report.Require(has_snapshot_begun_ || context_.Room() + context_.ScratchBytes() >= needed,
                    "nothing is deleted unless it helps", fmt::format("room {}", context_.Room()));
   }

@@ -252,11 +252,11 @@ TEST_F(HousekeeperTest, PinnedAndNewestBackupsAreCompressedBeforeHistoryGoes) {
     return numbers;
   };
   std::set<std::string> tried;
-  EXPECT_EQ(MakeHousekeeper().CompressOlderBackups(tried).message(), "");
+  EXPECT_EQ(MakeHousekeeper().CompressBackups(tried).message(), "");
   EXPECT_EQ(plain(), "35");
 
   member_.db_bytes = 4 * kFileBytes;
-  disk_.SetFreeBytes(kEnough + kFileBytes);
+  disk_.SetFreeBytes(kEnough + 2 * kFileBytes + kFileBytes / 2);
   EXPECT_EQ(MakeRoom().message(), "");
   EXPECT_EQ(plain(), "");
   EXPECT_EQ(Remaining(), "012345");

@@ -91,12 +91,11 @@ TEST_F(ReclaimPlanTest, TheArchiveIsNotCutIfABackupHasToGoAnyway) {
   EXPECT_EQ(Plan(300), "cut e; delete b; delete c; delete d; ");
 }
 
-TEST_F(ReclaimPlanTest, QuarantinedSnapshotsAndNearDuplicatesGoFirst) {
+TEST_F(ReclaimPlanTest, QuarantinedSnapshotsGoFirst) {
   for (const char id : {'f', 'g', 'h'}) Backup(id).quarantined = "corrupt";
   PinBy('g', PinKind::kAlert);
-  Backup('c').created = Backup('d').created - std::chrono::minutes(1);
   options_.cuts = {{.base = "e", .bytes = 100}};
-  EXPECT_EQ(Plan(700), "discard f; discard g; discard h; delete c; cut e; delete b; delete a; ");
+  EXPECT_EQ(Plan(700), "discard f; discard g; discard h; cut e; delete b; delete c; delete a; ");
 }
 
 TEST_F(ReclaimPlanTest, WhatExistsNowhereElseGoesLastAndOnlyForTheSnapshotItself) {
@@ -131,9 +130,9 @@ TEST_F(ReclaimPlanTest, TheSpreadIsOffloadedOnlyToADestinationThatKeepsItsCopies
   EXPECT_EQ(Plan(400), "delete a; delete b; delete e; delete d; ");
   EXPECT_EQ(Plan(401), "");
   options_.offload.ids = {"a", "b", "c", "d", "e", "f"};
-  EXPECT_EQ(Plan(600), "offload a; offload b; offload e; offload c; offload d; offload f; ");
+  EXPECT_EQ(Plan(600), "offload a; offload b; offload c; offload d; offload e; offload f; ");
   options_.offload.has_lost_copies = true;
-  EXPECT_EQ(Plan(400), "offload a; offload b; offload e; offload d; ");
+  EXPECT_EQ(Plan(400), "offload a; offload b; offload d; offload e; ");
   EXPECT_EQ(Plan(401), "");
 }
 
