@@ -129,7 +129,7 @@ TEST(ApiServersTest, NamesOnlyTheNodesThatDoNotFitUnlessTheirCheckIsIgnored) {
       {"node-3", NodeWith("theirs", "{kms: {name: old}}")}};
 
   const std::string refusal = CheckApiServers(nodes, needs, {}).status().message();
-  EXPECT_TRUE(testing::HasParts(refusal, {"node-2", "node-3", "--ignore ca,encryption"}));
+  EXPECT_TRUE(testing::HasParts(refusal, {"node-3", "node-2", "--ignore ca,encryption"}));
   EXPECT_EQ(refusal.find("node-1"), std::string::npos) << refusal;
   EXPECT_FALSE(CheckApiServers(nodes, needs, {"ca"}).ok());
   EXPECT_EQ(CheckApiServers(nodes, needs, {"ca", "encryption"})->size(), 2);
