@@ -83,7 +83,8 @@ ProtectionFacts ReadProtection(const Sources& sources) {
   };
   for (const config::DestinationConfig& each : backup.destinations) {
     std::optional<OffsiteProbe> probe = LoadOffsiteProbe(sources.files, backup, each);
-    if (!probe) continue;
+    // A result that can no longer be renewed would raise its alert forever.
+    if (!probe || !CanProbeOffsite(backup, each, sources.files)) continue;
     if (std::ranges::any_of(probe->mount_points, is_own_disk))
       facts.local_destinations.push_back(each.name);
     facts.probes[each.name] = *std::move(probe);
