@@ -74,6 +74,10 @@ class ChangedDestination(CopiesTest):
         self.assertFalse(second.with_name("recovery.key").exists())
         self.take(second)
         self.succeed("copy", second)
+        # The second host prunes its own copy for as long as its record is there.
+        self.assertNotIn(("destination offsite", "note"), self.doctor(self.config))
+        [records] = self.old.glob("*/meta/hosts")
+        shutil.rmtree(records)
         self.assertIn("backup rebuild", self.doctor(self.config)["destination offsite", "note"])
 
     @unittest.skipUnless(os.geteuid() == 0, "only root can act as others")
