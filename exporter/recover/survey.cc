@@ -259,6 +259,7 @@ class Surveyor {
       return std::ranges::count(undone, each.cluster_id) > 0;
     });
     survey_.lineage = backup::Lineage(std::move(restores));
+    survey_.now = env_.clock.Now();  // an abandoned timeline expires with time
     DropObsoleteStates(survey_, undone);
   }
 

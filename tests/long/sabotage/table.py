@@ -645,6 +645,15 @@ def reboot(site: Site) -> None:
     site.restart()
 
 
+@case(Kind.CONTROL, within=DAILY)
+def rollback_accepted(site: Site) -> None:
+    """A day later, neither the checklist nor `recover` counts the abandoned timeline."""
+    etcd_rolled_back(site)
+    site.step(3 * MINUTE)
+    if (result := site.run("backup", "adopt")).code != 0:
+        raise LabError(f"`backup adopt` ends with {result}")
+
+
 @case(Kind.CONTROL, tls=True)
 def certificates_renewed(site: Site) -> None:
     for name in ("server", "client"):
