@@ -6,6 +6,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/base/wait_notice.h"
+#include "exporter/etcd/observe_all.h"
 #include "exporter/history/events.h"
 #include "exporter/recovery_point/lookup.h"
 
@@ -26,6 +27,17 @@ Result<std::int64_t> ReadCurrentRevision(const Context& context,
   if (revision.status().code() != Code::kPermissionDenied) return revision;
   if (!selector.prefixes.empty()) return read_revision(selector.prefixes.front());
   return selector.names.empty() ? revision : read_revision(*selector.names.begin());
+}
+
+// While a backup is opened, root has only the privileges of the backup directory's owner. gRPC
+// rereads the TLS files every few seconds, and loses a key that only root can read. Connections
+// that exist by then are not affected.
+void ConnectInAdvance(const Context& context) {
+  // Short, because the plan waits again for a member that does not respond, and reports it.
+  const Milliseconds timeout = std::min<Milliseconds>(context.call_timeout, Seconds(3));
+  context.edits.Read({.from = "/registry/", .end = {}}, context.env.After(timeout))
+      .IgnoreError("even a refusal leaves the connection open");
+  etcd::ObserveAll(context.cluster, context.env.clock, timeout, context.env.stop)->Wait();
 }
 
 // Only the archive knows what has happened after a state.
@@ -72,6 +84,7 @@ Result<std::unique_ptr<OpenedSource>> OpenSource(const SourceOptions& wanted,
                                                  RestoreOptions& options, const Context& context,
                                                  const Env& env) {
   const recovery_point::Request& request = wanted.request;
+  if (request.cluster != nullptr) ConnectInAdvance(context);
   history::StateBefore state{request};
   if (wanted.before) {
     history::EventSearch search = *wanted.before;

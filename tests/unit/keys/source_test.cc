@@ -72,6 +72,15 @@ class ArchivedSourceTest : public ::testing::Test {
   RestoreOptions options_;
 };
 
+TEST_F(ArchivedSourceTest, ConnectsBeforeItEntersTheBackupDirectory) {
+  // The backup is gone if it is opened after the first contact.
+  cluster_.OnObserve([&](const Deadline& deadline) {
+    files_.Remove(catalogue_ / base_.file).IgnoreError("an earlier call has removed it");
+    return std::make_shared<testing::FinishedObservation>(etcd::ClusterView(), deadline.at);
+  });
+  EXPECT_EQ(OpenAt(history_.last()).status().code(), Code::kDataLoss);
+}
+
 TEST_F(ArchivedSourceTest, HasTheKeysOfEveryRevision) {
   for (std::int64_t revision = *base_.revision; revision <= history_.last(); ++revision) {
     const auto opened = OpenAt(revision);
