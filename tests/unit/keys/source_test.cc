@@ -78,7 +78,7 @@ TEST_F(ArchivedSourceTest, ConnectsBeforeItEntersTheBackupDirectory) {
     files_.Remove(catalogue_ / base_.file).IgnoreError("an earlier call has removed it");
     return std::make_shared<testing::FinishedObservation>(etcd::ClusterView(), deadline.at);
   });
-  EXPECT_EQ(OpenAt(history_.last()).status().code(), Code::kDataLoss);
+  EXPECT_EQ(OpenAt(history_.last()).status().code(), Code::kNotFound);
 }
 
 TEST_F(ArchivedSourceTest, HasTheKeysOfEveryRevision) {
