@@ -7,7 +7,7 @@ from lab import runner, sandbox
 from long.timelines.plot import Event, Plot
 from long.timelines.scenario import TimelineScenario
 
-PLOTS = [Plot.choose(seed) for seed in (19, 21, 23)]
+PLOTS = [Plot.choose(seed) for seed in (19, 21, 111)]
 
 
 class Timelines(unittest.TestCase):
