@@ -290,7 +290,7 @@ warden_module(upkeep
 
 warden_module(recover
   LAYER procedures
-  USES archive backup base bbolt config datadir diagnosis drill etcd machine mvcc offsite recovery_point remote
+  USES backup base bbolt config datadir diagnosis drill etcd machine mvcc offsite recovery_point remote
        restore salvage snapshot upkeep workload host_files metrics
   SOURCES agent.cc assess.cc assignment.cc backup_records.cc backup_setup.cc copies.cc daemon_agent.cc daemon_client.cc
           daemon_request.cc daemon_store.cc database.cc empty_node.cc lost_control_plane.cc

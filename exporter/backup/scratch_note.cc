@@ -1,11 +1,11 @@
 #include "exporter/backup/scratch_note.h"
 
-#include <cstdlib>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "exporter/backup/catalogue.h"
+#include "exporter/base/number.h"
 #include "exporter/base/scratch_file.h"
 #include "exporter/disk/reservation.h"
 
@@ -46,7 +46,7 @@ std::uint64_t MeasureTemporaryFiles(Files& files, const Files::Path& backup_dir)
   for (const DirectoryEntry& user : ListIfReadable(files, spool)) {
     for (const DirectoryEntry& entry : ListIfReadable(files, spool / user.name)) {
       if (!entry.name.starts_with(kNotePrefix)) continue;
-      bytes += std::strtoull(entry.name.substr(kNotePrefix.size()).c_str(), nullptr, 10);
+      bytes += ParseNumber<std::uint64_t>(entry.name.substr(kNotePrefix.size())).value_or(0);
     }
   }
   return bytes;
