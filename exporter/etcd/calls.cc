@@ -57,9 +57,9 @@ Status EndAuthenticate(Connections& connections, TokenCache& tokens, Connection&
     connections.memory().SawAuthentication(false);
     return {};
   }
-  const std::string cause = answer.error().cause();
-  // adapter: etcd uses the same code for a wrong password and for other invalid requests.
-  const bool is_rejected = cause.find("authentication failed") != std::string::npos;
+  // etcd uses the same code for a wrong password and for other invalid requests.
+  const auto at = answer.error().cause().find("authentication failed");  // adapter: etcd's own text
+  const bool is_rejected = at != std::string::npos;
   tokens.Failed(is_rejected ? answer.error() : Status());
   return answer.error().WithContext(what);
 }
