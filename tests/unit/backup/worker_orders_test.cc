@@ -289,8 +289,8 @@ TEST_F(OrdersTest, ABackupThatIsNotToBeTrustedRotatesNothingOut) {
   settings_.distrust = nullptr;
   worker_->Use(settings_);
   EXPECT_EQ(Carry({}, "f9").state, JobState::kSucceeded);
-  EXPECT_EQ(Ids().size(), 3U) << "the older one has gone, those in quarantine stay";
-  EXPECT_EQ(std::ranges::count(Ids(), older), 0);
+  EXPECT_EQ(Ids().size(), 4U) << "the quarantined ones stay, and so does the last good one before";
+  EXPECT_EQ(ReadManifest(disk_, kDirectory, older)->holds.at(0).kind, PinKind::kCorruption);
 }
 
 }  // namespace

@@ -161,7 +161,7 @@ TEST_F(WorkerTest, ABackupThatTheVotersAttestIsOfLevelThree) {
   EXPECT_EQ(manifest.verification_level, 3);
   EXPECT_TRUE(
       testing::HasParts(snapshot::Describe(manifest.attestation),
-                        {"attested", "2", "3", "attest: followers", "m1 (8211f1d0f64f3269)"}));
+                        {"attested", "2", "3", "attest: quorum", "m1 (8211f1d0f64f3269)"}));
   EXPECT_EQ(manifest.revision, testing::kDatabaseRevision);
   EXPECT_EQ(manifest.quarantined, "");
   EXPECT_EQ(manifest.contents["keys"]["live"], 2);
