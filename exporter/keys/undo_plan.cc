@@ -11,6 +11,7 @@
 #include "exporter/keys/volumes.h"
 #include "exporter/kubernetes/decode.h"
 #include "exporter/kubernetes/object.h"
+#include "exporter/kubernetes/present.h"
 
 namespace warden::keys {
 namespace {

@@ -25,7 +25,8 @@ constexpr std::uint64_t kFreeSpaceFactor = 4;
 
 BackupState StateOf(const recovery_point::ListedTimeline& timeline) {
   const backup::Manifest& backup = timeline.backup;
-  BackupState state{timeline};
+  const recovery_point::Timeline& summary = timeline;
+  BackupState state{summary};
   state.members = MembersOf(backup.members);
   state.history = {.member_ids = IdsOf(state.members),
                    .revision = timeline.last_revision,

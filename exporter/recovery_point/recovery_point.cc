@@ -308,7 +308,7 @@ Status ResolveAndLocate(Request request, const Locator& locate, const Env& env, 
     return found.doubt;
   }
   request.timeline = resolution.timeline;
-  const Status located = LocateOnTimeline(request, locate, env, found);
+  Status located = LocateOnTimeline(request, locate, env, found);
   if (!located.ok()) {
     // Without the archive, the times of the backups can still resolve a time within a backup.
     const bool may_be_within = request.timeline && request.source != kLatest &&
