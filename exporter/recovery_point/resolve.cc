@@ -398,10 +398,13 @@ Findings WarnOfOtherTimelines(const std::vector<ListedTimeline>& timelines,
     };
     const bool is_successor = other < chosen && IsReplacedByRestore(*chosen, *other, transitions);
     if (is_successor || std::any_of(timelines.begin(), other, is_settled_by)) continue;
+    // The user's own target would otherwise stay on the command line, next to a bare backup ID.
+    ChoiceSyntax syntax = SyntaxOf(request);
+    if (!wants_end) syntax.target = "--at-revision " + std::to_string(other->restorable_revision);
     risks.push_back(HistoryRisk(fmt::format(
         "this state is{} on one of several timelines; to get the end of another, use {}",
         chosen->host.empty() ? "" : " from host " + chosen->host + ",",
-        DescribeChoice(*other, SyntaxOf(request), now))));
+        DescribeChoice(*other, syntax, now))));
   }
   return risks;
 }
