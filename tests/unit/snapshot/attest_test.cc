@@ -79,6 +79,17 @@ TEST_F(AttestTest, ADegradedClusterIsSparedALongPauseOfItsLeader) {
   EXPECT_EQ(Asked(), "3 2");
 }
 
+TEST_F(AttestTest, TheLeaderOfALargeDatabaseIsAskedOnlyOnRequest) {
+  etcd::ClusterView view = MakeView();
+  for (etcd::EndpointView& each : view.endpoints) each.status.value->db_bytes = 1'000'000'000;
+  cluster_.SetView(view);
+  SayAll(WholeHash());
+  Refuse(2, "connection reset");
+  ExpectVotes(Ask(AttestPolicy::kQuorum), Verdict::kUnattested, 1, 3, {"pause writes", "m1"});
+  EXPECT_EQ(Asked(), "3 2");
+  ExpectVotes(Ask(AttestPolicy::kAll), Verdict::kAttested, 2, 3);
+}
+
 TEST_F(AttestTest, AQuorumOutweighsTheVotersThatDiffer) {
   SayAll(WholeHash());
   Say(3, Answer(3, kOtherHash));
