@@ -126,11 +126,17 @@ class OpenArchiveTest : public OpenTest {
 };
 
 TEST_F(OpenArchiveTest, ReadingLatestLeavesNothingBehind) {
+  // While it reads, a command notes the size of its scratch files there.
+  const Files::Path spool = source_.directory / backup::kSpoolName;
+  ASSERT_TRUE(posix_.MakeDirectories(spool).ok());
   const auto before = NamesIn(source_.directory);
-  const auto point = OpenInCluster({.source = "latest"});
-  ASSERT_TRUE(point.ok()) << point.status().message();
-  EXPECT_EQ(ReadStatus(*point, Recovery())->stock.revision, history_.last());
-  EXPECT_EQ(NamesIn(source_.directory), before);
+  {
+    const auto point = OpenInCluster({.source = "latest"});
+    ASSERT_TRUE(point.ok()) << point.status().message();
+    EXPECT_EQ(ReadStatus(*point, Recovery())->stock.revision, history_.last());
+    EXPECT_EQ(NamesIn(source_.directory), before);
+  }
+  EXPECT_TRUE(NamesIn(spool).empty());
 }
 
 TEST_F(OpenArchiveTest, ARestoreMakesOneBackupOfItsTarget) {
