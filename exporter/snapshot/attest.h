@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -65,6 +66,9 @@ inline constexpr Seconds kCatchUpTimeout{5};
 // The leader pauses the cluster's writes for about as long as a follower took to hash. A degraded
 // cluster has no reserves, so kQuorum leaves the leader out if that took longer.
 inline constexpr Seconds kLeaderPauseMax{2};
+// A follower that has just sent the snapshot hashes from its page cache, but the leader may have to
+// read its whole database from disk. Only the size bounds that pause.
+inline constexpr std::int64_t kLeaderBytesMax = 250'000'000;
 
 // What an attestation needs; all outlive the call.
 struct AttestContext {
@@ -76,6 +80,9 @@ struct AttestContext {
   std::set<std::uint64_t> suspects = {};
   // Members whose own snapshot was just rejected. They count as differing unless they now agree.
   std::set<std::uint64_t> outvoted = {};
+  // The member that has just sent the snapshot, if any. A leader that is not asked still counts if
+  // the file is a copy of its own database.
+  std::optional<std::uint64_t> sender = {};
 };
 
 // Asks the voters for their hash at `revision`, the snapshot's. Blocks until the deadline at most,

@@ -91,8 +91,10 @@ class AttestTest : public ::testing::Test {
     outcome.error = etcd::RpcError{reason, Code::kUnknown, message};
     cluster_.SetHash(UrlOf(n), outcome);
   }
-  Attestation Ask(AttestPolicy policy = AttestPolicy::kFollowers) {
-    return Attest({{.clock = clock_}, cluster_, policy, testing::kClusterId}, *keys_, kRevision,
+  Attestation Ask(AttestPolicy policy = AttestPolicy::kFollowers,
+                  std::optional<std::uint64_t> sender = {}) {
+    return Attest({{.clock = clock_}, cluster_, policy, testing::kClusterId, {}, {}, sender},
+                  *keys_, kRevision,
                   {.at = clock_.Steady() + std::chrono::minutes(10), .stop = stop_.get_token()});
   }
   // The members asked since then, in order: "3 2 1".

@@ -86,7 +86,9 @@ TEST_F(AttestTest, TheLeaderOfALargeDatabaseIsAskedOnlyOnRequest) {
   SayAll(WholeHash());
   Refuse(2, "connection reset");
   ExpectVotes(Ask(AttestPolicy::kQuorum), Verdict::kUnattested, 1, 3, {"pause writes", "m1"});
-  EXPECT_EQ(Asked(), "3 2");
+  ExpectVotes(Ask(AttestPolicy::kQuorum, testing::kMemberIds[3]), Verdict::kUnattested, 1, 3);
+  ExpectVotes(Ask(AttestPolicy::kQuorum, testing::kMemberIds[1]), Verdict::kAttested, 2, 3);
+  EXPECT_EQ(Asked(), "3 2 3 2 3 2");
   ExpectVotes(Ask(AttestPolicy::kAll), Verdict::kAttested, 2, 3);
 }
 

@@ -82,6 +82,23 @@ TEST_F(TakeTest, StreamsTheBestMemberIntoAFile) {
   EXPECT_EQ(cluster_.idle_timeout(), Milliseconds(1234));
 }
 
+TEST_F(TakeTest, TheLeaderSendsALargeDatabaseIfAQuorumNeedsIt) {
+  const auto first_role = [&](std::int64_t bytes, bool is_degraded, config::AttestPolicy policy) {
+    etcd::ClusterView view = MakeView();
+    for (etcd::EndpointView& each : view.endpoints) each.status.value->db_bytes = bytes;
+    if (is_degraded) FailStatus(view.endpoints.at(2), etcd::Reason::kConnect);
+    cluster_.SetView(view);
+    Context context{{files_, clock_, log_}, cluster_};
+    context.attest = policy;
+    return FindSources(context, {.at = clock_.Steady() + Seconds(60)})->front().role;
+  };
+  using config::AttestPolicy;
+  EXPECT_EQ(first_role(kLeaderBytesMax + 1, true, AttestPolicy::kQuorum), Role::kLeader);
+  EXPECT_EQ(first_role(kLeaderBytesMax, true, AttestPolicy::kQuorum), Role::kFollower);
+  EXPECT_EQ(first_role(kLeaderBytesMax + 1, false, AttestPolicy::kQuorum), Role::kFollower);
+  EXPECT_EQ(first_role(kLeaderBytesMax + 1, true, AttestPolicy::kFollowers), Role::kFollower);
+}
+
 // The database's own list has one voter and one learner.
 TEST_F(TakeTest, TakesTheMembersFromTheCluster) {
   const TakeOutcome outcome = TakeIt();
