@@ -85,7 +85,10 @@ class CutPlanner {
       const std::int64_t until = from != nullptr ? from->revision.value_or(0) : kAnyRevision;
       const bool is_whole = &chain != &at && !chain.is_open() && archive_.NewestOf(chain) <= until;
       const std::int64_t dropped = is_cut ? DropSegments(chain, until, is_whole, cut) : 0;
-      if (is_cut && !is_whole && until <= archive_.NewestOf(chain) && from != nullptr) {
+      // A chain that has ended at its base adds nothing to that backup.
+      const bool extends_base = until < archive_.NewestOf(chain) ||
+                                (until == archive_.NewestOf(chain) && chain.is_open());
+      if (is_cut && !is_whole && (extends_base || from == base) && from != nullptr) {
         if (needed.insert(from->id).second) cut.plan.hold.push_back(from->id);
       }
       if (is_cut && base == nullptr) continue;

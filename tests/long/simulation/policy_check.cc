@@ -264,10 +264,27 @@ void PolicyCheck::CheckRefusal() {
   // The pins and markers of the steps can use up the last bytes of the room that they have made.
   const Bytes missing = context_.cluster.database_bytes() + kRecordBytes - context_.Room();
   const bool is_near_miss = has_removed_ && missing < 3 * kRecordBytes;
-  report.Require(
-      removable < missing || is_near_miss,
-      "rule 6: backups never stay stopped while unprotected data could make room",
-      fmt::format("missing {}, removable {}: {}", missing, removable, Join(job.notes, "; ")));
+  report.Require(removable < missing || is_near_miss,
+                 "rule 6: backups never stay stopped while unprotected data could make room",
+                 fmt::format("missing {}, removable {}: {}{}", missing, removable,
+                             Join(job.notes, "; "), DescribeBackups(options)));
+}
+
+std::string PolicyCheck::DescribeBackups(const Options& options) const {
+  const std::map<std::string, const Ids*> groups = {
+      {"expired", &options.expired},         {"quarantined", &options.quarantined},
+      {"offloadable", &options.offloadable}, {"copied", &options.copied},
+      {"pending", &options.pending},         {"local only", &options.local_only}};
+  std::string text;
+  for (const auto& [id, stored] : context_.inventory.Scan()) {
+    if (stored.local_bytes == 0) continue;
+    text += fmt::format("\n  {}: {} bytes", id, stored.local_bytes);
+    for (const auto& [name, ids] : groups) text += ids->contains(id) ? ", " + name : "";
+    for (const backup::Hold& pin : stored.manifest.holds)
+      text += pin.IsActive(TrustedNow()) ? ", pinned by " + pin.by : "";
+    if (IsBase(id)) text += ", a base";
+  }
+  return text;
 }
 
 void PolicyCheck::CheckCompressed(const std::string& rule) {

@@ -55,6 +55,7 @@ class PolicyCheck {
   };
 
   Options ListOptions() const;
+  std::string DescribeBackups(const Options& options) const;
   void CheckMoment(const std::string& name);
   void CheckGoodHistoryMayGo(const std::string& name);
   void CheckSpread();
