@@ -36,6 +36,7 @@
 #include "exporter/config/backup_config.h"
 #include "exporter/drill/etcd.h"
 #include "exporter/drill/receipt.h"
+#include "exporter/recovery_point/timelines.h"
 
 namespace warden::drill {
 
@@ -48,6 +49,8 @@ struct DrillRequest {
   // choice.h decides.
   std::string backup_id;
   std::string destination;  // by hand: a copy from there; empty: from the catalogue
+  // The timeline that `backup_id` was resolved to. nullopt: the one with the newest backup.
+  std::optional<recovery_point::Timeline> timeline = {};
 };
 
 // All outlive the drill.

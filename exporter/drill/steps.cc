@@ -23,6 +23,7 @@
 #include "exporter/offsite/store.h"
 #include "exporter/recovery_point/backup_index.h"
 #include "exporter/recovery_point/lookup.h"
+#include "exporter/recovery_point/resolve.h"
 #include "exporter/snapshot/stored_file.h"
 #include "exporter/snapshot/verify.h"
 
@@ -55,9 +56,10 @@ std::uint64_t Bounded(std::uint64_t snapshot_bytes) {
 }
 
 // For a backup that has no local file. "latest" is the newest copy at any destination.
-Result<ChosenBackup> ChooseFromCatalog(const DrillRequest& request, const Env& env) {
+Result<ChosenBackup> ChooseFromCatalog(const DrillRequest& request, const std::string& id,
+                                       const Env& env) {
   const recovery_point::BackupIndex catalog(request.backup, env.files);
-  const Result<backup::Manifest> found = catalog.Find(request.backup_id, env);
+  const Result<backup::Manifest> found = catalog.Find(id, env);
   if (!found.ok()) return found.error();
   const recovery_point::Destinations destinations = catalog.DestinationsFor(found->id);
   if (destinations.empty() || found->local.form != backup::LocalForm::kOffloaded) {
@@ -161,19 +163,20 @@ Status DrillSteps::CheckManifest() {
 
 Result<ChosenBackup> DrillSteps::ChooseBackup() {
   if (request_.backup_id.empty()) return ChooseByRota();
+  const std::string id = recovery_point::BackupOn(request_.timeline, request_.backup_id);
   if (request_.destination.empty()) {
     WARDEN_ASSIGN_OR_RETURN(const backup::SummaryPtr summary,
                             backup::SummaryCache::Of(context_.env.files, request_.backup.directory)
                                 ->Read(backup::Freshness::kNames));
-    Result<ChosenBackup> local = ChooseNamed(summary->Select(recovery_point::CountsAsLocal),
-                                             request_.backup_id, context_.env.clock.Now());
+    Result<ChosenBackup> local =
+        ChooseNamed(summary->Select(recovery_point::CountsAsLocal), id, context_.env.clock.Now());
     if (local.status().code() != Code::kNotFound) return local;
-    Result<ChosenBackup> copy = ChooseFromCatalog(request_, context_.env);
+    Result<ChosenBackup> copy = ChooseFromCatalog(request_, id, context_.env);
     return copy.status().code() == Code::kNotFound ? local : copy;
   }
   WARDEN_ASSIGN_OR_RETURN(const DestinationCopies copies,
                           FindCopies(context_.env.files, request_.backup, request_.destination));
-  return ChooseNamedCopy(copies, request_.backup_id, context_.env.clock.Now());
+  return ChooseNamedCopy(copies, id, context_.env.clock.Now());
 }
 
 Result<ChosenBackup> DrillSteps::ChooseByRota() {

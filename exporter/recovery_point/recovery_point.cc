@@ -110,11 +110,8 @@ Status LocateState(const Request& request, const Env& env, Location& found) {
     if (*is_archived) return {};
     found.scratch.reset();
   }
-  // The search for a location's newest backup also reports the unusable ones that are newer.
   Request of_backup = request;
-  if (request.timeline && !request.timeline->has_newest_backup) {
-    of_backup.source = request.timeline->backup_id;
-  }
+  of_backup.source = BackupOn(request.timeline, request.source);
   WARDEN_ASSIGN_OR_RETURN(found.manifest, ProvideBackup(of_backup, env, found));
   const Files::Path directory = found.scratch ? found.scratch->path() : found.backup_dir;
   found.path = snapshot::FindStoredFile(env.files, directory / found.manifest->file);

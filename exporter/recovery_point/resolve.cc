@@ -368,6 +368,20 @@ Result<Resolution> ResolveAndWarn(const Request& request, const Env& env) {
   return resolution;
 }
 
+Result<backup::Manifest> ResolveBackup(const config::ClusterConfig& cluster,
+                                       const std::string& name, const Env& env) {
+  WARDEN_RETURN_IF_ERROR(CheckNamesBackup(name));
+  WARDEN_ASSIGN_OR_RETURN(
+      Resolution resolution,
+      ResolveAndWarn({.source = name, .cluster = &cluster, .source_flag = ""}, env));
+  if (resolution.backup && resolution.backup->stored) {
+    resolution.backup->local.form = backup::LocalForm::kOffloaded;
+    return *resolution.backup;
+  }
+  return BackupIndex(cluster.backup.value(), env.files)
+      .Find(BackupOn(resolution.timeline, name), env);
+}
+
 ChoiceSyntax SyntaxOf(const Request& request) {
   return {.source_flag = request.source_flag, .has_destination = !request.destination.empty()};
 }

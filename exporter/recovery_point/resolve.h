@@ -23,11 +23,20 @@ struct Resolution {
   Findings remarks = {};
 };
 
+// What to look up at the timeline's location for the user's `name`. "latest" stays as it is if it
+// means the newest backup there, because that lookup also reports newer backups that are unusable.
+inline std::string BackupOn(const std::optional<Timeline>& timeline, const std::string& name) {
+  return timeline && !timeline->has_newest_backup ? timeline->backup_id : name;
+}
+
 // The request's cluster must have a backup section. Reads no snapshot, and contacts a destination
 // only if it may have something that this host lacks. Fails only if it is cancelled.
 Result<Resolution> Resolve(const Request& request, const Env& env);
 // Like Resolve, for a command about one backup. Reports a doubt as a warning.
 Result<Resolution> ResolveAndWarn(const Request& request, const Env& env);
+// The same, but returns the backup. If only a destination has it, its form is kOffloaded.
+Result<backup::Manifest> ResolveBackup(const config::ClusterConfig& cluster,
+                                       const std::string& name, const Env& env);
 
 // How the request's command spells a choice of the end of a timeline.
 ChoiceSyntax SyntaxOf(const Request& request);

@@ -9,10 +9,10 @@
 #include "exporter/base/text.h"
 #include "exporter/base/version.h"
 #include "exporter/mvcc/hashes.h"
-#include "exporter/recovery_point/backup_index.h"
 #include "exporter/recovery_point/copies.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/recovery_point.h"
+#include "exporter/recovery_point/resolve.h"
 
 namespace warden::recovery_point {
 namespace {
@@ -91,25 +91,21 @@ std::string FindDamageInAnyForm(const config::BackupConfig& config,
 
 }  // namespace
 
-Result<BackupVerifyReport> VerifyBackups(const config::BackupConfig& config,
+Result<BackupVerifyReport> VerifyBackups(const config::ClusterConfig& cluster,
                                          const std::vector<std::string>& names, const Env& env) {
+  const config::BackupConfig& config = cluster.backup.value();
   const Files::Path& directory = config.directory;
   WARDEN_ASSIGN_OR_RETURN(const backup::Listing listing, backup::ListBackups(env.files, directory));
   BackupVerifyReport report;
   std::vector<backup::Manifest> chosen;
   for (const std::string& name : names) {
-    // "latest" is the check of the local backups, so a copy must not hide their absence.
-    WARDEN_ASSIGN_OR_RETURN(const backup::Manifest named,
-                            name == kLatest
-                                ? FindBackup(env.files, directory, name, env.clock.Now())
-                                : BackupIndex(config, env.files).Find(name, env));
+    WARDEN_ASSIGN_OR_RETURN(const backup::Manifest named, ResolveBackup(cluster, name, env));
     chosen.push_back(named);
     if (name != kLatest) continue;
-    for (const backup::Unusable& newer :
-         backup::Summarize(listing)->UnusableAfter(backup::Brief::Of(named))) {
-      env.progress.Note("backup " + newer.id + " is newer, but " + newer.fault);
-      if (newer.is_damaged) report.ok = false;
-    }
+    // Scripts check the backup directory this way, so a copy must not hide that it is empty.
+    WARDEN_RETURN_IF_ERROR(FindBackup(env.files, directory, name, env.clock.Now()).status());
+    const auto newer = backup::Summarize(listing)->UnusableAfter(backup::Brief::Of(named));
+    if (std::ranges::any_of(newer, &backup::Unusable::is_damaged)) report.ok = false;
   }
   if (names.empty()) {
     chosen = listing.backups;

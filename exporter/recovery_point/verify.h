@@ -32,7 +32,7 @@ struct BackupVerifyReport {
 // quarantine makes the report fail only if it is named. Backups that are too damaged to be listed
 // are noted, and make the report fail if they are newer than "latest" or no backup is named.
 // An offloaded backup is read at its destination.
-Result<BackupVerifyReport> VerifyBackups(const config::BackupConfig& config,
+Result<BackupVerifyReport> VerifyBackups(const config::ClusterConfig& cluster,
                                          const std::vector<std::string>& names, const Env& env);
 
 struct VerifyOptions {

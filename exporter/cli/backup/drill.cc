@@ -15,6 +15,7 @@
 #include "exporter/cli/flags/source_flags.h"
 #include "exporter/cli/output/backup_screen.h"
 #include "exporter/cli/output/output.h"
+#include "exporter/drill/choice.h"
 #include "exporter/drill/drill.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/resolve.h"
@@ -106,6 +107,21 @@ Result<drill::DrillRequest> MakeRequest(const DrillFlags& flags, const BackupTar
   return request;
 }
 
+// Like any command that only reads, it falls back on this host's data if it cannot read the newer.
+void UseTimeline(Console& console, const recovery_point::Resolution& resolved,
+                 drill::DrillRequest& request) {
+  request.timeline = resolved.timeline;
+  if (!resolved.local || !resolved.backup || !resolved.backup->stored) return;
+  const std::string& destination = resolved.timeline.value().destination;
+  if (drill::CanOpen(backup::Brief::Of(*resolved.backup), request.drill)) {
+    request.destination = destination;
+    return;
+  }
+  Note(console, "warning: \"latest\" is backup " + resolved.backup->id + " at " + destination +
+                    ", which needs --key-file; testing this host's newest backup instead");
+  request.timeline = resolved.local;
+}
+
 int RunHistory(Console& console, const DrillFlags& flags, CommandEnv& command,
                const BackupTarget& target) {
   const drill::DrillStore store(command.files(), target.backup().directory);
@@ -148,7 +164,7 @@ int RunDrillCommand(Console& console, const DrillFlags& flags) {
                 {Code::kInvalidArgument, "\"" + flags.id + "\" is not a backup ID",
                  Remedy("", {"drill", {"--history"}}, " lists the past drills")});
   }
-  const auto request = MakeRequest(flags, *target);
+  auto request = MakeRequest(flags, *target);
   if (!request.ok()) return Fail(console, kUsage, request.error());
   const Status learnt =
       LearnCopiesOfDestination(flags.target, *target->cluster, false, command).status();
@@ -172,6 +188,7 @@ int RunDrillCommand(Console& console, const DrillFlags& flags) {
   }
   const auto resolved = recovery_point::ResolveAndWarn(source, command.env(interruption.token()));
   if (!resolved.ok()) return Fail(console, kFailed, resolved.error());
+  UseTimeline(console, *resolved, *request);
   Status failure;
   const auto receipt =
       RunAndShowSteps(console, flags, *request, command.env(interruption.token()), failure);

@@ -24,6 +24,7 @@
 #include "exporter/offsite/relocate.h"
 #include "exporter/recovery_point/backup_index.h"
 #include "exporter/recovery_point/lookup.h"
+#include "exporter/recovery_point/resolve.h"
 
 namespace warden::cli {
 namespace {
@@ -254,7 +255,15 @@ int RunBackupFetch(Console& console, const BackupOffsiteFlags& flags) {
   if (!flags.target.has_place())
     RefreshCopies(*offsite->target.cluster, (*destination)->name, flags.unproven, command,
                   offsite->deadline);
-  std::string id = flags.id;
+  const auto resolved =
+      recovery_point::ResolveAndWarn({.source = flags.id,
+                                      .cluster = offsite->target.cluster,
+                                      .destination = (*destination)->name,
+                                      .fetch = flags.identity.ForFetch(flags.unproven),
+                                      .source_flag = ""},
+                                     command.env(interruption.token()));
+  if (!resolved.ok()) return Fail(console, kFailed, resolved.error());
+  std::string id = recovery_point::BackupOn(resolved->timeline, flags.id);
   if (id == recovery_point::kLatest) {
     const auto latest = recovery_point::FindLatestCopy(command.files(), offsite->source.directory,
                                                        (*destination)->name, command.clock().Now());

@@ -15,8 +15,8 @@
 #include "exporter/cli/output/backup_screen.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/offsite/copy_pins.h"
-#include "exporter/recovery_point/backup_index.h"
 #include "exporter/recovery_point/lookup.h"
+#include "exporter/recovery_point/resolve.h"
 
 namespace warden::cli {
 namespace {
@@ -44,10 +44,14 @@ constexpr std::chrono::hours kPinCopyTime{1};
 
 Result<backup::Manifest> FindBackupToPin(const BackupTarget& target, const std::string& name,
                                          CommandEnv& command) {
-  auto local = recovery_point::FindBackupAndWarn(target.backup().directory, name, command.env());
-  if (local.status().code() != Code::kNotFound) return local;
-  RefreshCopiesIfUnknown(*target.cluster, name, command, command.env().After(kPinCopyTime));
-  return recovery_point::BackupIndex(target.backup(), command.files()).Find(name, command.env());
+  const Env env = command.env();
+  RefreshCopiesIfUnknown(*target.cluster, name, command, env.After(kPinCopyTime));
+  WARDEN_ASSIGN_OR_RETURN(backup::Manifest found,
+                          recovery_point::ResolveBackup(*target.cluster, name, env));
+  // The resolver has listed the destination, but a pin needs the copy in this host's index.
+  if (found.stored)
+    RefreshCopiesIfUnknown(*target.cluster, found.id, command, env.After(kPinCopyTime));
+  return found;
 }
 
 // For a backup without a local manifest. Every known copy gets the change.

@@ -32,7 +32,8 @@ int RunBackupRelease(Console& console, const BackupReleaseFlags& flags) {
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
   const Files::Path& directory = target->backup().directory;
-  const auto backup = recovery_point::FindBackupAndWarn(directory, flags.id, command.env());
+  const auto backup =
+      recovery_point::FindBackup(command.files(), directory, flags.id, command.clock().Now());
   if (!backup.ok()) return Fail(console, kFailed, backup.error());
   const Status released =
       backup::ReleaseFromQuarantine(command.files(), directory, *backup,

@@ -12,7 +12,6 @@
 #include "exporter/cli/output/backup_screen.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/offsite/store.h"
-#include "exporter/recovery_point/backup_index.h"
 #include "exporter/recovery_point/resolve.h"
 
 namespace warden::cli {
@@ -86,25 +85,11 @@ void PrintBackupScreen(Console& console, const backup::Manifest& backup, const J
   PrintTable(console, {{"FACT", ""}, facts});
 }
 
-Result<backup::Manifest> FindShownBackup(const config::ClusterConfig& cluster,
-                                         const std::string& name, const Env& env) {
-  WARDEN_ASSIGN_OR_RETURN(recovery_point::Resolution resolution,
-                          recovery_point::ResolveAndWarn(
-                              {.source = name, .cluster = &cluster, .source_flag = ""}, env));
-  if (resolution.backup && resolution.backup->stored) {
-    resolution.backup->local.form = backup::LocalForm::kOffloaded;
-    return *resolution.backup;
-  }
-  const bool is_older = resolution.timeline && !resolution.timeline->has_newest_backup;
-  return recovery_point::BackupIndex(cluster.backup.value(), env.files)
-      .Find(is_older ? resolution.timeline->backup_id : name, env);
-}
-
 int RunBackupShow(Console& console, const BackupShowFlags& flags) {
   CommandEnv command(console);
   const auto target = LoadTarget(flags.target, console);
   if (!target.ok()) return Fail(console, kUsage, target.error());
-  const auto backup = FindShownBackup(*target->cluster, flags.id, command.env());
+  const auto backup = recovery_point::ResolveBackup(*target->cluster, flags.id, command.env());
   if (!backup.ok()) return Fail(console, kFailed, backup.error());
   const auto file = backup::FindLocalFile(command.files(), target->backup().directory, backup->id,
                                           backup->size_bytes);

@@ -162,7 +162,7 @@ int RunBackupVerify(Console& console, const BackupVerifyFlags& flags) {
   if (!target.ok()) return Fail(console, kUsage, target.error());
   WarnIfKeyFileIsOutdated(console, flags, *target->cluster);
   if (!flags.destination.empty()) return VerifyDestination(flags, *target->cluster, command);
-  const auto report = recovery_point::VerifyBackups(target->backup(), flags.ids, command.env());
+  const auto report = recovery_point::VerifyBackups(*target->cluster, flags.ids, command.env());
   if (!report.ok()) return Fail(console, kFailed, report.error());
   std::vector<Row> rows;
   Json json = Json::array();

@@ -123,7 +123,7 @@ TEST_P(SeededCatalogTest, FindsEveryStateOrNamesTheNearest) {
     } else {
       EXPECT_EQ(Content(request), backup.sha256);
       if (has_index) {
-        EXPECT_TRUE(VerifyBackups(*cluster_.backup, {backup.id}, Recovery())->ok);
+        EXPECT_TRUE(VerifyBackups(cluster_, {backup.id}, Recovery())->ok);
       }
       request.source = "latest";
       request.target = {.revision = backup.revision};

@@ -14,6 +14,7 @@
 #include "exporter/backup/loss_record.h"
 #include "exporter/base/text.h"
 #include "exporter/recovery_point/resolve.h"
+#include "exporter/recovery_point/verify.h"
 #include "tests/unit/archive/recorded.h"
 #include "tests/unit/recovery_point/backup_directory_fixture.h"
 #include "tests/unit/support/has_parts.h"
@@ -184,6 +185,20 @@ TEST_F(TimelinesTest, ACloneThatOutlivesTheOriginalNeedsAChoiceOnEveryHost) {
   EXPECT_TRUE(
       testing::HasParts(OpenOn("prod", {.source = "latest"})->location.remarks.back().found,
                         {OpenOn("prod", Restore({.source = "latest"})).status().message()}));
+}
+
+TEST_F(TimelinesTest, CommandsAboutOneBackupTakeTheOneThatARestoreWouldStartFrom) {
+  Serve("prod", Seconds(0), production_, 4);
+  testing::History clone = Clone("other");
+  Serve("prod", Seconds(60), production_, 30);
+  Serve("other", Seconds(70), clone, 200);
+  for (const char* host : {"prod", "other"}) {
+    SCOPED_TRACE(host);
+    const std::string id = OpenOn(host, {.source = "latest"})->location.point.value().backup_id;
+    EXPECT_EQ(ResolveBackup(cluster_, "latest", Recovery())->id, id);
+    EXPECT_EQ(ResolveBackup(cluster_, "latest", Recovery())->host, host);
+    EXPECT_EQ(VerifyBackups(cluster_, {"latest"}, Recovery())->backups.at(0).manifest.id, id);
+  }
 }
 
 TEST_F(TimelinesTest, ATargetNeedsAChoiceOnlyIfTwoTimelinesHaveIt) {

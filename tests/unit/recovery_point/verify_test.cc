@@ -16,9 +16,9 @@ namespace {
 class VerifyTest : public BackupDirectoryFixture {
  protected:
   bool IsOk(const std::vector<std::string>& names) {
-    config::BackupConfig config;
-    config.directory = source_.directory;
-    return VerifyBackups(config, names, Recovery())->ok;
+    config::ClusterConfig cluster;
+    cluster.backup.emplace().directory = source_.directory;
+    return VerifyBackups(cluster, names, Recovery())->ok;
   }
   // Gives the backup another valid snapshot of the same size.
   void Replace(const backup::Manifest& backup) {
