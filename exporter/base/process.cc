@@ -126,6 +126,7 @@ struct Start {
   bool as_caller;
   const char* directory;  // nullptr: the current directory
   bool is_offline;
+  std::optional<unsigned> user;
 };
 
 // Lets socket(2) fail for IPv4 and IPv6, in this process and in all that it starts.
@@ -157,6 +158,18 @@ bool BecomeOneUser(bool as_caller) {
   return as_caller ? set_user() && set_group() : set_group() && set_user();
 }
 
+// Returns only if it fails. The file is opened first, because the user may not reach its path.
+void ExecuteAs(unsigned user, const Start& start) {
+  const int program = ::open(start.program, O_PATH);
+  if (program < 0 || ::syscall(SYS_setgroups, 0, nullptr) != 0 ||
+      ::syscall(SYS_setresgid, user, user, user) != 0 ||
+      ::syscall(SYS_setresuid, user, user, user) != 0) {
+    return;
+  }
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // a change of the user clears it
+  ::fexecve(program, start.argv, start.environment);
+}
+
 // Becomes the program, as the leader of a new session, thus of a new process group, with these
 // standard streams. It inherits no other file, no blocked and no ignored signal, and no terminal on
 // which it could ask somebody for a password.
@@ -186,7 +199,8 @@ bool BecomeOneUser(bool as_caller) {
   pthread_sigmask(SIG_SETMASK, &none, nullptr);
   const bool is_ready = (start.directory == nullptr || ::chdir(start.directory) == 0) &&
                         (!start.is_offline || ForbidIpSockets());
-  if (is_ready) ::execve(start.program, start.argv, start.environment);
+  if (is_ready && start.user) ExecuteAs(*start.user, start);
+  if (is_ready && !start.user) ::execve(start.program, start.argv, start.environment);
   const int error = errno;
   (void)!::write(kFailure, &error, sizeof(error));
   ::_exit(EXIT_FAILURE);
@@ -221,7 +235,8 @@ Result<pid_t> Spawn(const std::filesystem::path& program, const Command& command
                     .parent = ::getpid(),
                     .as_caller = command.as_caller,
                     .directory = command.directory.empty() ? nullptr : command.directory.c_str(),
-                    .is_offline = command.is_offline};
+                    .is_offline = command.is_offline,
+                    .user = command.user};
   pid_t pid = -1;
   {
     // A handler of this program must not run in the child.

@@ -30,6 +30,9 @@ struct Command {
   std::filesystem::path directory;  // in which it starts; empty: the current directory
   // The program cannot open a socket for IP. This limit needs no privilege.
   bool is_offline = false;
+  // For root: the program runs with this user and group ID, and no other groups. Its file and
+  // `directory` need not be reachable for that user.
+  std::optional<unsigned> user;
 
   // Its stdin, one of: an open file, what `source` says piece by piece until a piece is empty, or
   // (neither given) nothing. A failure of `source` ends the program and is the failure of the run.

@@ -24,6 +24,19 @@ bool CallWithUnixAddress(int (*call)(int, const sockaddr*, socklen_t), int fd,
   return fd >= 0 && call(fd, reinterpret_cast<const sockaddr*>(&address), size) == 0;
 }
 
+sockaddr_in ToIpv4(const IpAddress& address) {
+  sockaddr_in ipv4{.sin_family = AF_INET, .sin_port = 0, .sin_addr = {}, .sin_zero = {}};
+  std::memcpy(&ipv4.sin_addr, &address.at(kIpv4PrefixBits / 8), sizeof(ipv4.sin_addr));
+  return ipv4;
+}
+
+sockaddr_in6 ToIpv6(const IpAddress& address) {
+  sockaddr_in6 ipv6{};
+  ipv6.sin6_family = AF_INET6;
+  std::memcpy(&ipv6.sin6_addr, address.data(), address.size());
+  return ipv6;
+}
+
 Status SocketTimeout() {
   return {Code::kDeadlineExceeded, "the server did not respond in time"};
 }
@@ -98,20 +111,28 @@ Status SocketFailure() {
   return {Code::kUnavailable, std::generic_category().message(errno)};
 }
 
-bool IsForeignAddress(const IpAddress& address) {
-  sockaddr_in ipv4{.sin_family = AF_INET, .sin_port = 0, .sin_addr = {}, .sin_zero = {}};
-  sockaddr_in6 ipv6{};
-  ipv6.sin6_family = AF_INET6;
-  std::memcpy(&ipv4.sin_addr, &address.at(kIpv4PrefixBits / 8), sizeof(ipv4.sin_addr));
-  std::memcpy(&ipv6.sin6_addr, address.data(), address.size());
-  const Socket socket(IsIpv4(address) ? AF_INET : AF_INET6, SOCK_DGRAM);
+BindResult TryBind(const IpAddress& address, std::uint16_t port) {
+  sockaddr_in ipv4 = ToIpv4(address);
+  sockaddr_in6 ipv6 = ToIpv6(address);
+  ipv4.sin_port = ipv6.sin6_port = htons(port);
+  const Socket socket(IsIpv4(address) ? AF_INET : AF_INET6, SOCK_STREAM);
+  // With this option, only a listener conflicts, and a server that is starting can still bind.
+  const int reuses = 1;
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof(reuses));
   const int bound = IsIpv4(address)
                         ? ::bind(socket.get(), reinterpret_cast<sockaddr*>(&ipv4), sizeof(ipv4))
                         : ::bind(socket.get(), reinterpret_cast<sockaddr*>(&ipv6), sizeof(ipv6));
-  if (bound < 0) return errno == EADDRNOTAVAIL;
+  if (bound == 0) return BindResult::kFree;
+  if (errno == EADDRINUSE) return BindResult::kInUse;
+  return errno == EADDRNOTAVAIL ? BindResult::kNoAddress : BindResult::kUnknown;
+}
+
+bool IsForeignAddress(const IpAddress& address) {
+  const BindResult bound = TryBind(address, 0);
+  if (bound != BindResult::kFree) return bound == BindResult::kNoAddress;
   // With ip_nonlocal_bind, which is common next to keepalived, any address can be bound.
   // getifaddrs would need netlink, which the systemd unit forbids.
-  return IsIpv4(address) ? HasNoInterface(ipv4) : HasNoInterface(ipv6);
+  return IsIpv4(address) ? HasNoInterface(ToIpv4(address)) : HasNoInterface(ToIpv6(address));
 }
 
 }  // namespace warden

@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <cstdint>
 #include <span>
 
 #include "exporter/base/clock.h"
@@ -41,5 +42,9 @@ Status SocketFailure();
 
 // Whether the address is known not to belong to this host.
 bool IsForeignAddress(const IpAddress& address);
+
+// Whether a server could listen there. It neither connects nor listens, so no server notices.
+enum class BindResult { kFree, kInUse, kNoAddress, kUnknown };
+BindResult TryBind(const IpAddress& address, std::uint16_t port);
 
 }  // namespace warden

@@ -10,6 +10,15 @@
 #include "exporter/base/posix_file.h"
 
 namespace warden {
+namespace {
+
+bool IsDeniedTo(const std::filesystem::path& path, std::uint32_t user, mode_t of_others) {
+  struct stat file {};
+  return ::stat(path.c_str(), &file) == 0 && user != 0 && file.st_uid != user &&
+         (file.st_mode & of_others) == 0;
+}
+
+}  // namespace
 
 Status CheckWritable(const std::filesystem::path& directory) {
   const std::filesystem::path path = directory.empty() ? "." : directory;
@@ -25,9 +34,11 @@ bool IsOnReadOnlyDisk(const std::filesystem::path& path) {
 }
 
 bool IsUnwritableBy(const std::filesystem::path& path, std::uint32_t user) {
-  struct stat file {};
-  return ::stat(path.c_str(), &file) == 0 && user != 0 && file.st_uid != user &&
-         (file.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+  return IsDeniedTo(path, user, S_IWGRP | S_IWOTH);
+}
+
+bool IsUnreadableBy(const std::filesystem::path& path, std::uint32_t user) {
+  return IsDeniedTo(path, user, S_IRGRP | S_IROTH);
 }
 
 }  // namespace warden

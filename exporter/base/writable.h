@@ -17,5 +17,6 @@ bool IsOnReadOnlyDisk(const std::filesystem::path& path);
 // Whether the permissions definitely prevent this user from writing. The user's groups are unknown,
 // so a group-writable file counts as writable.
 bool IsUnwritableBy(const std::filesystem::path& path, std::uint32_t user);
+bool IsUnreadableBy(const std::filesystem::path& path, std::uint32_t user);
 
 }  // namespace warden
