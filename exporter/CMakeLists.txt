@@ -147,7 +147,7 @@ warden_module(diagnosis
 
 warden_module(machine
   LAYER observation
-  USES base config datadir etcd kubernetes mvcc
+  USES base config datadir etcd http_client kubernetes mvcc
   SOURCES addresses.cc api_server.cc client_access.cc down_etcd.cc startup_failures.cc
           backup_disk.cc kubeadm_checks.cc kubelet_limits.cc mounts.cc port_conflict.cc restart_loop.cc
           container.cc control_plane.cc describe.cc etcd_end.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
@@ -156,7 +156,7 @@ warden_module(machine
           services.cc settings_files.cc shell_command.cc static_pod.cc supervised_node.cc systemd.cc unit_files.cc
           unit_syntax.cc workload_etcd.cc
           certificate_mismatches.cc etcd_setup.cc mismatches.cc outdated_end.cc service_exit.cc setting.cc
-          stored_member.cc second_cluster.cc)
+          stored_member.cc second_cluster.cc host_errors.cc restart_check.cc settings_trial.cc trial_launch.cc)
 
 warden_module(remote
   LAYER observation
@@ -256,7 +256,7 @@ warden_module(drill
   LAYER procedures
   USES archive backup base config datadir disk etcd machine metrics mvcc offsite recovery_point snapshot
   SOURCES archive_step.cc choice.cc drill.cc etcd.cc expected.cc history.cc programs.cc receipt.cc render.cc
-          memory.cc scratch.cc steps.cc worker.cc)
+          memory.cc scratch.cc steps.cc worker.cc upgrade_drill.cc)
 
 warden_module(salvage
   LAYER procedures
@@ -299,7 +299,7 @@ warden_module(recover
           member_data.cc member_steps.cc planning.cc restore_progress.cc proposal.cc readiness.cc recovery.cc
           dry_run.cc repair.cc request.cc later_writes.cc salvage.cc salvage_notes.cc salvage_result.cc salvager.cc
           sampler.cc cluster_survey.cc stages.cc direct_store.cc survey.cc
-          host_comparison.cc non_members.cc api_server_check.cc file_choice.cc
+          host_comparison.cc non_members.cc api_server_check.cc file_choice.cc upgrade_check.cc
   LIBRARIES PkgConfig::CRYPT)
 
 warden_module(health
@@ -439,7 +439,7 @@ warden_module(cli
           service/install_node_tools.cc service/prepare_chart.cc service/watch_credentials.cc
           snapshot/diff.cc snapshot/get.cc snapshot/keys.cc snapshot/output.cc snapshot/restore.cc snapshot/save.cc
           snapshot/salvage.cc snapshot/salvage_report.cc snapshot/status.cc snapshot/verify.cc spelling.cc suggestions.cc version.cc
-          files/seal.cc files/versions.cc backup/delete.cc
+          files/seal.cc files/versions.cc backup/delete.cc cluster/doctor_upgrade.cc
   LIBRARIES CLI11::CLI11)
 set(WARDEN_MATERIALS "" CACHE FILEPATH
     "A CycloneDX document with every library of a static program, for `version --sbom`")

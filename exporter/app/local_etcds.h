@@ -8,14 +8,17 @@
 #include "exporter/base/clock.h"
 #include "exporter/base/files.h"
 #include "exporter/base/mutex.h"
-#include "exporter/machine/installed.h"
+#include "exporter/machine/etcd_setup.h"
 
 namespace warden::app {
 
 // Thread-safe.
 class LocalEtcds {
  public:
-  using List = std::vector<machine::InstalledEtcd>;
+  struct List {
+    std::vector<machine::InstalledEtcd> installed;
+    std::vector<machine::EtcdSetup> setups;
+  };
 
   // Both outlive the object.
   LocalEtcds(Files& files, const Clock& clock) : files_(files), clock_(clock) {}
@@ -23,7 +26,8 @@ class LocalEtcds {
   // What was found in the last kAgeMax.
   std::shared_ptr<const List> Get() WARDEN_EXCLUDES(mutex_);
 
-  static constexpr Seconds kAgeMax{600};
+  // Well below the delay of EtcdMemberAtRisk, so that a corrected setting raises no alert.
+  static constexpr Seconds kAgeMax{120};
 
  private:
   Files& files_;

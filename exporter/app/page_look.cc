@@ -17,9 +17,10 @@ using collector::ClusterObserver;
 // Waits for the observation.
 health::Cluster Assess(ClusterRuntime& cluster, const collector::Observed& observed,
                        const std::optional<health::BackupFacts>& backups, Runtime& runtime) {
+  const auto local = runtime.local_etcds().Get();
   const health::EtcdFacts facts =
       health::GatherEtcd(SourcesOf(cluster, runtime.env()), observed.observation->Wait(),
-                         *runtime.local_etcds().Get());
+                         local->installed, local->setups);
   cluster.maintenance->Follow(facts.subject.view);
   health::Cluster assessed = health::AssessEtcd(facts);
   health::AddTimeline(assessed, cluster.monitor->timeline());

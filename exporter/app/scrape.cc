@@ -120,8 +120,9 @@ std::vector<std::optional<health::BackupFacts>> ReadBackups(Runtime& runtime, Mi
 collector::Subject RenderCluster(metrics::Page& page, Runtime& runtime, ClusterRuntime& cluster,
                                  const collector::Observed& observed, Milliseconds budget) {
   const etcd::ClusterView& view = observed.observation->Wait();
+  const auto local = runtime.local_etcds().Get();
   health::EtcdFacts facts =
-      health::GatherEtcd(SourcesOf(cluster, runtime.env()), view, *runtime.local_etcds().Get());
+      health::GatherEtcd(SourcesOf(cluster, runtime.env()), view, local->installed, local->setups);
   facts.subject.budget = budget;
   facts.subject.shared = observed.shared;
   facts.subject.observed_for = cluster.monitor->ObservedFor();

@@ -35,6 +35,7 @@ std::string_view CauseName(Cause cause) {
                                                                   "descriptors_low",
                                                                   "clock_off",
                                                                   "version_unsafe",
+                                                                  "restart_unsafe",
                                                                   "lagging",
                                                                   "data_differs",
                                                                   "size_skew",

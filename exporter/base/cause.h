@@ -40,6 +40,7 @@ enum class Cause {
   kDescriptorsLow,
   kClockOff,
   kVersionUnsafe,
+  kRestartUnsafe,
   kLagging,
   kDataDiffers,
   kSizeSkew,

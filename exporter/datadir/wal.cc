@@ -80,7 +80,7 @@ void AddEntry(std::string_view bytes, LogState& log) {
   }
   entry.crc = Crc32c().Add(data).value();
   entry.is_write = is_request && CanChangeKeys(data);
-  log.has_v2_writes = log.has_v2_writes || (is_request && IsV2Write(data));
+  if (is_request && IsV2Write(data)) log.last_v2_write = entry.index;
   while (!log.entries.empty() && log.entries.back().index >= entry.index) log.entries.pop_back();
   log.entries.push_back(entry);
   log.last_entry = entry.index;

@@ -79,7 +79,7 @@ struct LogState {
   std::uint64_t commit = 0;
   std::vector<std::uint64_t> snapshots;  // their raft indexes
   std::vector<LogEntry> entries;         // without those that a later leader has replaced
-  bool has_v2_writes = false;
+  std::uint64_t last_v2_write = 0;       // its raft index; 0: there is none
 
   std::uint64_t last_index() const { return std::max(last_entry, commit); }
 };

@@ -88,6 +88,8 @@ constexpr auto kCauseTable = std::to_array<CauseEntry>({
      "check the expiry and CA of the certificate in tls.cert_file, and renew it"},
     {Cause::kObserverOverloaded, 36, "etcd-warden is overloaded",
      "check the load and swap on etcd-warden's host, and its limits on CPU, memory and open files"},
+    {Cause::kRestartUnsafe, 37, "it would not survive a restart",
+     "run `doctor` on the member's host, and keep etcd running until the problem is fixed"},
 });
 
 }  // namespace

@@ -140,6 +140,14 @@ void CheckDaemonAccess(const Context& context) {
   }
 }
 
+void CheckRestarts(const Context& context) {
+  for (const ObservedMember& observed : context.members) {
+    const auto found = context.evidence.restart_problems.find(observed.member.id);
+    if (found != context.evidence.restart_problems.end() && observed.member.works())
+      context.Add(observed, DescribeUnsafeRestart(found->second));
+  }
+}
+
 }  // namespace
 
 const MetricsHistory* Context::ReadingsOf(const etcd::EndpointView& endpoint) const {
@@ -185,6 +193,14 @@ std::string FormatSize(double bytes) {
   return FormatBytes(bytes > 0 ? static_cast<std::uint64_t>(bytes) : 0);
 }
 
+Finding DescribeUnsafeRestart(const Status& problem) {
+  return {.cause = Cause::kRestartUnsafe,
+          .severity = Severity::kWarning,
+          .found = "would not survive a restart: " + problem.cause(),
+          .advice = problem.remedy(),
+          .alert = "EtcdMemberAtRisk"};
+}
+
 Verdict Diagnose(const Evidence& evidence) {
   Verdict verdict{.cluster_id = etcd::MainClusterId(evidence.view, evidence.cluster_id),
                   .is_kine = IsKine(evidence.view)};
@@ -207,6 +223,7 @@ Verdict Diagnose(const Evidence& evidence) {
     CheckLinks(context);
     CheckSlowLinks(context);
     CheckServers(context);
+    CheckRestarts(context);
     CheckLoad(context);
     CheckCluster(context);
     AddUnreadMetrics(context);

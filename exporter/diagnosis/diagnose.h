@@ -55,10 +55,17 @@ struct Evidence {
   Result<std::optional<DataLoss>> loss = std::optional<DataLoss>();
   // Set only by CLI commands: the daemon's calls that failed at the time of this view.
   const FailedStatusCalls* daemon_calls = nullptr;
+  // Set only by the daemon: why members on its host would not survive a restart, by member ID.
+  std::map<std::uint64_t, Status> restart_problems = {};
 };
 
 // Never fails: whatever could not be checked is reported as unknown in the verdict.
 Verdict Diagnose(const Evidence& evidence);
+
+// The text follows the member's name.
+Finding DescribeUnsafeRestart(const Status& problem);
+// What to do about a database whose size is not explained by free pages.
+Remedy AdviseOnFullDatabase();
 
 // Returns a finding if the certificate has expired or expires soon. This is not part of the
 // verdict, because certificate alerts have their own metric.

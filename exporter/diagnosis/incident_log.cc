@@ -21,9 +21,9 @@ constexpr std::chrono::minutes kRecurrenceWindow{10};
 
 // Whether the finding is neither a cause nor a symptom of other findings.
 bool IsIndependent(const Finding& finding) {
-  constexpr std::array kIndependentCauses = {Cause::kWatchersGrow, Cause::kLeasesGrow,
-                                             Cause::kClockOff, Cause::kVersionUnsafe,
-                                             Cause::kDataLost};
+  constexpr std::array kIndependentCauses = {Cause::kWatchersGrow,  Cause::kLeasesGrow,
+                                             Cause::kClockOff,      Cause::kVersionUnsafe,
+                                             Cause::kRestartUnsafe, Cause::kDataLost};
   return std::ranges::count(kIndependentCauses, finding.cause) > 0;
 }
 

@@ -225,12 +225,17 @@ void ExamineBackups(const health::Sources& sources, const etcd::ClusterView& vie
   Append(checks, health::ListFailedChecks(*result.recovery, reported));
 }
 
-// The repair checks also find force-new-cluster, which AddHostProblems may have reported already.
+// The repair checks find some of the problems that AddHostProblems has reported.
 Findings DropRepeatedChecks(Findings readiness, const diagnosis::Verdict& verdict) {
-  const std::string subject = machine::kForceNewClusterCheck;
-  if (std::ranges::count(verdict.findings, subject, &Finding::subject) > 0)
-    std::erase_if(readiness,
-                  [&](const Finding& each) { return each.subject.ends_with(": " + subject); });
+  for (const Finding& reported : verdict.findings) {
+    std::erase_if(readiness, [&](const Finding& each) {
+      // In a split, a new peer URL would only change the stray cluster.
+      const bool explains_address =
+          reported.cause == Cause::kSplitView || reported.subject == machine::kAddressCheck;
+      return each.subject.ends_with(": " + reported.subject) ||
+             (explains_address && each.subject.starts_with("address of " + reported.member));
+    });
+  }
   return readiness;
 }
 
@@ -265,6 +270,10 @@ Examination ExamineCluster(const config::ClusterConfig& cluster, const ExamineOp
   verdict = checkup.Finish(view);
   const auto down = ExplainDownMembers(FindDownEtcds(env.files, verdict), verdict);
   AddHostProblems(env.files, gathered.now, verdict);
+  // For `status`, such a member is healthy. `doctor` is asked whether it will stay so.
+  for (Finding& each : verdict.findings) {
+    if (each.cause == Cause::kRestartUnsafe) each.severity = Severity::kError;
+  }
   const ClusterFacts facts{.config = cluster,
                            .view = view,
                            .health = health::AssessEtcd(gathered),

@@ -10,9 +10,11 @@
 
 #include "exporter/base/host.h"
 #include "exporter/base/text.h"
+#include "exporter/diagnosis/diagnose.h"
 #include "exporter/doctor/down_members.h"
 #include "exporter/machine/port_conflict.h"
 #include "exporter/machine/preflight.h"
+#include "exporter/machine/restart_check.h"
 #include "exporter/machine/restart_loop.h"
 #include "exporter/machine/second_cluster.h"
 #include "exporter/machine/setting.h"
@@ -62,17 +64,20 @@ std::vector<std::string> ListNonMembers(const machine::InstalledEtcd& etcd,
 void AddForceNewCluster(Files& files, const machine::InstalledEtcd& etcd,
                         diagnosis::MemberVerdict& member, diagnosis::Verdict& verdict) {
   if (etcd.is_hint || !etcd.settings.IsOn("force-new-cluster")) return;
+  const Status problem =
+      machine::DescribeForceNewCluster(machine::LocateSetting(files, etcd, "force-new-cluster"));
   Finding finding{.severity = Severity::kWarning,
                   .subject = machine::kForceNewClusterCheck,
-                  .found = machine::LocateSetting(files, etcd, "force-new-cluster").Place() +
-                           " removes all other members on every start",
-                  .advice = "remove this setting",
+                  .found = problem.cause(),
+                  .advice = problem.remedy(),
                   .member_id = member.id,
                   .member = member.Label()};
   // A distribution sets the flag itself during a reset. Without a member list, nothing is compared.
   const bool is_comparable = etcd.distribution.empty() && member.listed.has_value();
   const auto missing = is_comparable ? ListNonMembers(etcd, verdict) : std::vector<std::string>();
   if (missing.empty()) {
+    // With peers, the restart check has reported it.
+    if (std::ranges::count(verdict.findings, finding.subject, &Finding::subject) > 0) return;
     member.warnings.emplace_back("has force-new-cluster set");
   } else {
     member.faults.emplace_back("has force-new-cluster set");
@@ -83,6 +88,40 @@ void AddForceNewCluster(Files& files, const machine::InstalledEtcd& etcd,
                             {"recover", {"--dry-run"}});
   }
   verdict.findings.insert(verdict.findings.begin(), std::move(finding));
+}
+
+// Members that do not respond are left to ExplainDownMembers, which also reads their logs.
+void AddRestartProblems(Files& files, const std::vector<machine::InstalledEtcd>& installed,
+                        diagnosis::Verdict& verdict) {
+  mvcc::MemberList listed;
+  std::vector<std::uint64_t> working;
+  for (const diagnosis::MemberVerdict& each : verdict.members) {
+    if (each.listed) listed.push_back(*each.listed);
+    if (each.works()) working.push_back(each.id);
+  }
+  for (const auto& check : machine::CheckRestarts(installed, listed, working, {.files = files})) {
+    const auto member =
+        std::ranges::find(verdict.members, check.member_id, &diagnosis::MemberVerdict::id);
+    if (!member->answers) continue;
+    for (const machine::Mismatch& each : check.problems) {
+      if (each.effect != machine::Mismatch::Effect::kAtRestart) {
+        AddHostProblem(each.problem, "is misconfigured", *member, verdict.findings);
+        continue;
+      }
+      Finding finding = diagnosis::DescribeUnsafeRestart(each.problem);
+      finding.found = member->Label() + " " + finding.found;
+      finding.subject = each.check;
+      finding.member_id = member->id;
+      finding.member = member->Label();
+      verdict.findings.push_back(std::move(finding));
+    }
+    if (check.unchecked.ok()) continue;
+    verdict.unchecked.push_back({.severity = Severity::kNotChecked,
+                                 .subject = "restart",
+                                 .found = "it is unknown whether " + member->Label() +
+                                          " would survive a restart: " + check.unchecked.cause(),
+                                 .advice = check.unchecked.remedy()});
+  }
 }
 
 }  // namespace
@@ -98,6 +137,7 @@ void AddHostProblems(Files& files, WallTime now, diagnosis::Verdict& verdict) {
     if (member != nullptr)
       AddHostProblem(conflict->error, "has a port conflict", *member, verdict.findings);
   }
+  AddRestartProblems(files, *installed, verdict);
   for (const machine::InstalledEtcd& etcd : *installed) {
     diagnosis::MemberVerdict* member = FindMemberAt(etcd, verdict);
     if (member == nullptr) continue;
@@ -108,7 +148,9 @@ void AddHostProblems(Files& files, WallTime now, diagnosis::Verdict& verdict) {
     if (verdict.members.size() != 1 || !member->status) continue;
     const Status second =
         machine::CheckForSecondCluster(etcd, member->status->cluster_id, {.files = files});
-    if (!second.ok()) AddHostProblem(second, "is in a split brain", *member, verdict.findings);
+    if (second.ok()) continue;
+    AddHostProblem(second, "is in a split brain", *member, verdict.findings);
+    verdict.findings.front().cause = Cause::kSplitView;
   }
 }
 

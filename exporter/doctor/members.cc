@@ -75,20 +75,6 @@ Findings CheckStaleMembers(const upkeep::Look& state, etcd::Cluster& cluster, co
        .advice = checked.remedy()}};
 }
 
-std::vector<std::string> CompareMembers(const etcd::MemberList& in_database,
-                                        const etcd::MemberList& in_cluster) {
-  std::vector<std::string> faults;
-  for (const etcd::Member& member : in_database) {
-    const auto known = std::ranges::find(in_cluster, member.id, &etcd::Member::id);
-    if (known == in_cluster.end()) {
-      faults.push_back(etcd::Describe(member) + " was removed from the cluster");
-    } else if (member.is_learner && !known->is_learner) {
-      faults.push_back(etcd::Describe(*known) + " is still a learner there");
-    }
-  }
-  return faults;
-}
-
 Findings CheckUpgrade(const config::ClusterConfig& cluster, const etcd::ClusterView& view,
                       Files& files) {
   const auto members = etcd::AgreedMembers(view);
@@ -104,7 +90,7 @@ Findings CheckUpgrade(const config::ClusterConfig& cluster, const etcd::ClusterV
     return unchecked(listing.error().message());
   const auto newest = listing.ok() ? (*listing)->newest_good : std::nullopt;
   if (!newest) return {};
-  if (!newest->members.empty() && !CompareMembers(newest->members, *members).empty()) {
+  if (!upkeep::CheckStoredMembers(newest->members, *members).ok()) {
     return unchecked(
         "the members have changed since the newest backup",
         Remedy("run ", {"backup take", {"--cluster", cluster.name}}, ", and check again"));
@@ -112,20 +98,11 @@ Findings CheckUpgrade(const config::ClusterConfig& cluster, const etcd::ClusterV
   const auto opened = archive::OpenSnapshotFile(
       files, cluster.backup->directory / backup::SnapshotName(newest->id));
   if (!opened.ok()) return unchecked(opened.error().message());
-  const std::vector<std::string> faults =
-      CompareMembers(opened->keys->contents().members, *members);
-  Finding check{.subject = "upgrade to etcd 3.6",
-                .found = "the member list in the database is right"};
-  if (!faults.empty()) {
-    check.severity = Severity::kWarning;
-    check.found =
-        "etcd 3.6 could fail to start or crash, because the database has a wrong member list: " +
-        Join(faults, ", ");
-    check.advice =
-        "before the upgrade to 3.6, run the newest etcd 3.5 on all members: 3.5.26 and newer "
-        "correct the list";
-  }
-  return {std::move(check)};
+  const Status stored = upkeep::CheckStoredMembers(opened->keys->contents().members, *members);
+  return {{.severity = stored.ok() ? Severity::kOk : Severity::kWarning,
+           .subject = "upgrade to etcd 3.6",
+           .found = stored.ok() ? "the member list in the database is right" : stored.cause(),
+           .advice = stored.remedy()}};
 }
 
 }  // namespace warden::doctor

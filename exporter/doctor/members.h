@@ -33,9 +33,4 @@ Findings CheckStaleMembers(const upkeep::Look& state, etcd::Cluster& cluster, co
 Findings CheckUpgrade(const config::ClusterConfig& cluster, const etcd::ClusterView& view,
                       Files& files);
 
-// What is wrong with the member list in a database, compared with the list of the cluster; empty:
-// nothing. Pure.
-std::vector<std::string> CompareMembers(const etcd::MemberList& in_database,
-                                        const etcd::MemberList& in_cluster);
-
 }  // namespace warden::doctor

@@ -148,6 +148,7 @@ Result<DrillReceipt> RunDrill(const DrillRequest& request, const DrillContext& c
   }
   receipt.error = ToSingleLine(failure.message());
   if (!failure.ok() && context.on_failure) context.on_failure(failure);
+  if (request.new_etcd) return receipt;
   AddNotes(request, removed, receipt);
   if (receipt.damaged && receipt.destination.empty())
     Quarantine(request, context.env.files, receipt);

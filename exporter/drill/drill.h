@@ -51,6 +51,8 @@ struct DrillRequest {
   std::string destination;  // by hand: a copy from there; empty: from the catalogue
   // The timeline that `backup_id` was resolved to. nullopt: the one with the newest backup.
   std::optional<recovery_point::Timeline> timeline = {};
+  // For an upgrade check: start this binary without a network, and store nothing.
+  std::optional<EtcdProgram> new_etcd = {};
 };
 
 // All outlive the drill.

@@ -37,6 +37,7 @@ Command CommandOf(const EtcdStart& start) {
   command.environment = {"GOMAXPROCS=1"};
   if (start.saves_memory) command.environment.emplace_back("GOGC=25");
   command.inherits_environment = false;
+  command.is_offline = start.is_offline;
   command.directory = start.working_directory;
   std::vector<std::string>& argv = command.argv;
   const std::uint64_t quota = EtcdQuotaBytes(start.database_bytes);

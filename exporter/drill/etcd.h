@@ -41,6 +41,7 @@ struct EtcdStart {
   std::string peer_url;                     // as the data directory was made for
   std::uint64_t database_bytes = 0;         // see EtcdQuotaBytes
   bool saves_memory = false;  // about half the memory, for half as much CPU time again
+  bool is_offline = false;    // see Command
 };
 
 // Its calls block until the deadline at most; for one thread.

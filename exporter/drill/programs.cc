@@ -20,20 +20,6 @@ constexpr std::size_t kOutputBytesMax = 4096;
 // Enough for a slow disk; a program that is no etcd may wait for ever.
 constexpr Seconds kAnswerTime{15};
 
-Result<std::string> AskForVersion(const std::filesystem::path& path, const Deadline& deadline) {
-  std::string output;
-  Command command;
-  // Without our environment, since ETCD_VERSION=true and the like are flags of etcd's.
-  command.inherits_environment = false;
-  command.argv = {path.string(), "--version"};
-  command.sink = KeepBeginning(output, kOutputBytesMax);
-  const SteadyTime at = std::min(deadline.at, SystemClock().Steady() + kAnswerTime);
-  WARDEN_ASSIGN_OR_RETURN(const Ended ended,
-                          RunProgram(command, {.at = at, .stop = deadline.stop}));
-  WARDEN_RETURN_IF_ERROR(ended.ToStatus());
-  return ParseEtcdVersion(output);
-}
-
 Result<EtcdProgram> WithVersion(EtcdProgram program, const Deadline& deadline) {
   WARDEN_ASSIGN_OR_RETURN(program.version, AskForVersion(program.Executable(), deadline));
   WARDEN_ASSIGN_OR_RETURN(program.target, datadir::ParseTarget(program.version));
@@ -84,6 +70,20 @@ std::function<Status(std::span<const std::byte>)> KeepBeginning(std::string& tex
     text.append(reinterpret_cast<const char*>(bytes.data()), std::min(room, bytes.size()));
     return {};
   };
+}
+
+Result<std::string> AskForVersion(const std::filesystem::path& path, const Deadline& deadline) {
+  std::string output;
+  Command command;
+  // Without our environment, since ETCD_VERSION=true and the like are flags of etcd's.
+  command.inherits_environment = false;
+  command.argv = {path.string(), "--version"};
+  command.sink = KeepBeginning(output, kOutputBytesMax);
+  const SteadyTime at = std::min(deadline.at, SystemClock().Steady() + kAnswerTime);
+  WARDEN_ASSIGN_OR_RETURN(const Ended ended,
+                          RunProgram(command, {.at = at, .stop = deadline.stop}));
+  WARDEN_RETURN_IF_ERROR(ended.ToStatus());
+  return ParseEtcdVersion(output);
 }
 
 Result<std::string> ParseEtcdVersion(std::string_view output) {

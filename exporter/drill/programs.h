@@ -49,6 +49,8 @@ EtcdPrograms FindEtcdPrograms(const std::vector<std::filesystem::path>& candidat
                               const Deadline& deadline,
                               datadir::Target wanted = datadir::Target::k34);
 
+// Runs `etcd --version`.
+Result<std::string> AskForVersion(const std::filesystem::path& path, const Deadline& deadline);
 // "3.5.16" of what `etcd --version` prints; kInvalidArgument if that is something else.
 Result<std::string> ParseEtcdVersion(std::string_view output);
 

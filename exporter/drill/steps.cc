@@ -295,6 +295,15 @@ Status DrillSteps::ChooseProgram() {
   WARDEN_ASSIGN_OR_RETURN(const datadir::Target minimum,
                           MinimumOf(contents(), backup_.etcd_version));
   options_.database.target = minimum;
+  if (const std::optional<EtcdProgram>& etcd = request_.new_etcd) {
+    program_ = *etcd;
+    receipt_.etcd_version = etcd->version;
+    const Result<datadir::Target> target = datadir::ParseTarget(etcd->version);
+    if (!target.ok() || *target >= minimum) return {};
+    return {Code::kFailedPrecondition,
+            "the latest backup needs etcd " + std::string(datadir::TargetName(minimum)),
+            {"once the downgrade is enabled, run ", {"backup take"}}};
+  }
   program_ = ChooseEtcd(FindEtcdPrograms(request_.drill.etcd, deadline_, minimum), minimum);
   if (!program_.ok()) return {};
   options_.database.target = program_->target;
@@ -362,7 +371,8 @@ Result<DrillSteps::Found> DrillSteps::Start() {
                              .name = options_.name,
                              .peer_url = std::string(kPeerUrl),
                              .database_bytes = std::max(backup_.size_bytes, database_bytes_),
-                             .saves_memory = is_memory_tight_},
+                             .saves_memory = is_memory_tight_,
+                             .is_offline = request_.new_etcd.has_value()},
                             {deadline_.at, memory_guard_->token()}));
   WARDEN_RETURN_IF_ERROR(etcd_->WaitUntilReady(deadline_));
   receipt_.restore_duration = Since(began_to_restore_);

@@ -12,6 +12,7 @@
 #include "exporter/disk/reservation.h"
 #include "exporter/etcd/membership.h"
 #include "exporter/host_files/protection.h"
+#include "exporter/machine/restart_check.h"
 #include "exporter/offsite/mounted.h"
 
 namespace warden::health {
@@ -146,7 +147,8 @@ void AddConfig(const config::ClusterConfig& config, diagnosis::Evidence& evidenc
 }
 
 EtcdFacts GatherEtcd(const Sources& sources, const etcd::ClusterView& view,
-                     const std::vector<machine::InstalledEtcd>& installed) {
+                     const std::vector<machine::InstalledEtcd>& installed,
+                     const std::vector<machine::EtcdSetup>& setups) {
   const config::ClusterConfig& config = sources.config;
   const WallTime now = sources.clock.Now();
   if (sources.observer != nullptr) sources.observer->Remember(view, FindBackedUpCluster(sources));
@@ -174,14 +176,14 @@ EtcdFacts GatherEtcd(const Sources& sources, const etcd::ClusterView& view,
   };
   evidence.mismatched = facts.mismatched;
   evidence.loss = facts.loss;
+  const auto members = installed.empty() ? std::nullopt : etcd::AgreedMembers(view);
+  if (members) evidence.restart_problems = machine::FindRestartProblems(setups, *members, now);
   facts.subject.verdict = sources.monitor != nullptr ? sources.monitor->Diagnose(evidence)
                                                      : diagnosis::Diagnose(evidence);
   if (sources.monitor != nullptr) facts.subject.incidents = sources.monitor->incidents();
   if (sources.data_watch != nullptr) sources.data_watch->Note(facts.subject.verdict, view);
   if (sources.incident_store != nullptr) sources.incident_store->Update();
-  if (const auto members = installed.empty() ? std::nullopt : etcd::AgreedMembers(view)) {
-    facts.local_members = upkeep::FindLocalMembers(*members, installed);
-  }
+  if (members) facts.local_members = upkeep::FindLocalMembers(*members, installed);
   return facts;
 }
 

@@ -27,6 +27,7 @@
 #include "exporter/health/incident_store.h"
 #include "exporter/health/key_record.h"
 #include "exporter/health/offsite_probe.h"
+#include "exporter/machine/etcd_setup.h"
 #include "exporter/machine/installed.h"
 #include "exporter/offsite/copier.h"
 #include "exporter/offsite/render.h"
@@ -65,9 +66,11 @@ struct EtcdFacts {
   Result<std::optional<diagnosis::DataLoss>> loss = std::optional<diagnosis::DataLoss>();
 };
 void AddConfig(const config::ClusterConfig& config, diagnosis::Evidence& evidence);
-// `view` outlives the facts. `installed` are the etcds of this machine.
+// `view` outlives the facts. `installed` are the etcds of this machine. The daemon also passes
+// their `setups`; commands compare those later, with more evidence.
 EtcdFacts GatherEtcd(const Sources& sources, const etcd::ClusterView& view,
-                     const std::vector<machine::InstalledEtcd>& installed);
+                     const std::vector<machine::InstalledEtcd>& installed,
+                     const std::vector<machine::EtcdSetup>& setups = {});
 
 // Without `last_backups`, it reads the disk.
 diagnosis::BackupContents ReadBackupContents(

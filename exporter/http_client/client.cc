@@ -181,8 +181,8 @@ Response Client::Get(const config::Endpoint& server, const std::string& target,
   return *std::move(response);
 }
 
-Result<Validity> Client::GetCertificateExpiry(const config::Endpoint& server,
-                                              const Deadline& deadline) {
+Result<std::string> Client::GetCertificates(const config::Endpoint& server,
+                                            const Deadline& deadline) {
   WARDEN_ASSIGN_OR_RETURN(const TlsContext context, MakeTlsContext({.insecure_skip_verify = true}));
   WARDEN_ASSIGN_OR_RETURN(auto socket, Connect(server, state_->resolver, deadline));
   Stream stream(std::move(socket), deadline);
@@ -190,7 +190,14 @@ Result<Validity> Client::GetCertificateExpiry(const config::Endpoint& server,
   if (stream.certificate() == nullptr) {
     return handshake.ok() ? Status(Code::kNotFound, "the server has no certificate") : handshake;
   }
-  return ValidityOf(stream.certificate());
+  return stream.FormatCertificates();
+}
+
+Result<Validity> Client::GetCertificateExpiry(const config::Endpoint& server,
+                                              const Deadline& deadline) {
+  WARDEN_ASSIGN_OR_RETURN(const std::string pem, GetCertificates(server, deadline));
+  WARDEN_ASSIGN_OR_RETURN(const auto chain, ParseCertificates(pem, "the handshake"));
+  return ValidityOf(chain.front().get());
 }
 
 Seconds MinimumClockOffset(WallTime date, WallTime sent_at, WallTime received_at) {

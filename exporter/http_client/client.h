@@ -37,6 +37,8 @@ class Client {
   // `target` is the path with its query.
   Response Get(const config::Endpoint& server, const std::string& target, const Deadline& deadline);
 
+  // Returns the certificates that the server presents, as PEM, in the same way as the next one.
+  Result<std::string> GetCertificates(const config::Endpoint& server, const Deadline& deadline);
   // Returns the validity period of the server's certificate. Does not verify the server, and sends
   // no client certificate.
   Result<Validity> GetCertificateExpiry(const config::Endpoint& server, const Deadline& deadline);

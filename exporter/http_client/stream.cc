@@ -1,6 +1,7 @@
 #include "exporter/http_client/stream.h"
 
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/x509_vfy.h>
 
 #include <array>
@@ -100,6 +101,17 @@ Status Stream::Handshake(const TlsContext& context, const std::string& name) {
 
 const X509* Stream::certificate() const {
   return tls_ == nullptr ? nullptr : SSL_get0_peer_certificate(tls_.get());
+}
+
+std::string Stream::FormatCertificates() const {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> pem(BIO_new(BIO_s_mem()), &BIO_free);
+  const STACK_OF(X509)* chain = tls_ == nullptr ? nullptr : SSL_get_peer_cert_chain(tls_.get());
+  if (pem == nullptr || chain == nullptr) return "";
+  for (int i = 0; i < sk_X509_num(chain); ++i)
+    PEM_write_bio_X509(pem.get(), sk_X509_value(chain, i));
+  std::string text(BIO_ctrl_pending(pem.get()), '\0');
+  BIO_read(pem.get(), text.data(), static_cast<int>(text.size()));
+  return text;
 }
 
 Status Stream::Write(std::string_view bytes) {

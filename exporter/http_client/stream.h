@@ -35,6 +35,8 @@ class Stream {
   Status Handshake(const TlsContext& context, const std::string& name);
   // The certificate that the server has presented, even if the handshake failed; null if none.
   const X509* certificate() const;
+  // That certificate and its intermediates, as PEM.
+  std::string FormatCertificates() const;
 
   Status Write(std::string_view bytes);
   // Returns the number of bytes that were read, and 0 at the end.

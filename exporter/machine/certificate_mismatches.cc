@@ -8,7 +8,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
-#include "exporter/base/x509_chain.h"
+#include "exporter/machine/listens.h"
 #include "exporter/machine/preflight.h"
 
 namespace warden::machine {
@@ -16,6 +16,7 @@ namespace {
 
 constexpr const char* kPeerCertFlag = "peer-cert-file";
 constexpr const char* kPeerCaFlag = "peer-trusted-ca-file";
+constexpr ErrorReason kUntrustedCertificate{"untrusted_certificate"};
 
 Certificates ParseSetupFile(const EtcdSetup& setup, const std::string& flag) {
   const auto pem = setup.certificates.find(flag);
@@ -40,9 +41,7 @@ std::string DescribeAuthorities(const Certificates& trusted) {
 }
 
 Mismatch CertificateMismatch(const ComparedMember& member, Status problem) {
-  return {.problem = std::move(problem),
-          .effect = member.works ? Mismatch::Effect::kPossible : Mismatch::Effect::kOutage,
-          .check = kCertificateCheck};
+  return {.problem = std::move(problem), .effect = EffectOn(member), .check = kCertificateCheck};
 }
 
 void AddOwnCertificateErrors(const ComparedMember& member, WallTime now, Mismatches& found) {
@@ -55,22 +54,20 @@ void AddOwnCertificateErrors(const ComparedMember& member, WallTime now, Mismatc
     const bool is_peer = flag == kPeerCertFlag;
     const Certificates chain = ParseSetupFile(setup, flag);
     if (chain.empty() || (is_peer && !member.has_peers)) continue;
-    const auto followed = FollowChain(chain.front(), chain, {}, now);
-    const bool has_expired = followed && followed->fault == ChainFault::kExpired;
-    // The preflight and the expiry alerts cover a healthy member.
-    if (has_expired && member.works) continue;
-    std::string why = has_expired ? "it " + followed->why : "";
-    // A member presents its peer certificate as a client too.
-    if (why.empty() && is_peer && setup.certificates.contains(kPeerCaFlag) &&
-        setup.Get("peer-client-cert-file").value.empty()) {
-      why = WhyNoClient(chain.front(), now);
+    CertificateUse use{.file = DescribeSetupFile(setup, flag)};
+    if (is_peer) {
+      // A rebuild gives the member the URL in its settings, if that has changed.
+      use.peer_urls =
+          member.works ? member.peer_urls : setup.GetList("initial-advertise-peer-urls");
+      use.is_client = setup.certificates.contains(kPeerCaFlag) &&
+                      setup.Get("peer-client-cert-file").value.empty();
     }
-    if (why.empty()) continue;
-    found.push_back(CertificateMismatch(
-        member,
-        {Code::kFailedPrecondition,
-         fmt::format("the certificate {} is not accepted: {}", DescribeSetupFile(setup, flag), why),
-         {"issue a new certificate; see ", {"help", {"certificates"}}}}));
+    const Status usable = CheckOwnCertificate(
+        chain, is_peer ? ParseSetupFile(setup, kPeerCaFlag) : Certificates(), use, now);
+    // The comparison of all members says better which CA is the odd one.
+    const bool is_explained = usable.Is(kUntrustedCertificate) && !found.empty();
+    if (usable.ok() || is_explained) continue;
+    found.push_back(CertificateMismatch(member, usable));
     // One message is enough for a file that serves both purposes.
     if (setup.Get(kPeerCertFlag).value == setup.Get("cert-file").value) return;
   }
@@ -106,7 +103,9 @@ class TrustComparison {
     for (const Distrust& each : distrusts_) {
       if (each.presenter == own && Suspicion(own) >= Suspicion(each.verifier))
         rejected_by.push_back(each.verifier);
-      if (each.verifier == own && Suspicion(own) > Suspicion(each.presenter))
+      // A peer that was not inspected cannot get the blame.
+      if (each.verifier == own &&
+          (Suspicion(own) > Suspicion(each.presenter) || !members_[each.presenter].is_inspected))
         rejected.push_back(each.presenter);
     }
     const EtcdSetup& setup = members_[own].setup;
@@ -183,12 +182,38 @@ class TrustComparison {
 
 }  // namespace
 
+Status CheckOwnCertificate(const Certificates& chain, const Certificates& trusted,
+                           const CertificateUse& use, WallTime now) {
+  const auto refuse = [&](const std::string& why, ErrorReason reason = {}) {
+    return Status(Code::kFailedPrecondition, "the certificate " + use.file + " " + why,
+                  {"issue a new certificate; see ", {"help", {"certificates"}}}, reason);
+  };
+  const Result<Validity> validity = ValidityOf(chain.front().get());
+  if (!validity.ok()) return refuse("has no readable dates");
+  if (validity->not_after <= now)
+    return refuse("expired on " + Absolute(validity->not_after), kCertificateExpired);
+  if (validity->not_before > now) return refuse("is valid from " + Absolute(validity->not_before));
+  for (const std::string& url : use.peer_urls) {
+    const Result<HostAndPort> address = ParseHostAndPort(url);
+    if (url.starts_with("https://") && address.ok() && !CoversHost(chain.front(), address->host))
+      return refuse("is not valid for " + address->host);
+  }
+  const auto followed =
+      trusted.empty() ? std::nullopt : FollowChain(chain.front(), chain, trusted, now);
+  if (followed && followed->fault == ChainFault::kUnknownAuthority)
+    return refuse(followed->why, kUntrustedCertificate);
+  if (followed && followed->fault) return refuse(followed->why);
+  const std::string why = use.is_client ? WhyNoClient(chain.front(), now) : "";
+  return why.empty() ? Status() : refuse("is not accepted: " + why);
+}
+
 void AddCertificateMismatches(const std::vector<ComparedMember>& members, WallTime now,
                               std::vector<Mismatches>& found) {
   const TrustComparison trust(members, now);
   for (std::size_t i = 0; i < members.size(); ++i) {
-    AddOwnCertificateErrors(members[i], now, found[i]);
+    if (!members[i].is_inspected) continue;
     trust.AddMismatchOf(i, found[i]);
+    AddOwnCertificateErrors(members[i], now, found[i]);
     trust.AddAllowedNamesOf(i, found[i]);
   }
 }

@@ -34,9 +34,13 @@ Status FindOwnMismatch(const DownEtcd& etcd, const mvcc::Member* listed) {
   const Mismatches found = FindMismatches({member}, etcd.inspected).front();
   const auto best = std::ranges::max_element(found, {}, &Mismatch::effect);
   if (best == found.end() || best->effect == Mismatch::Effect::kPossible) return {};
-  const bool needs_start = best->effect == Mismatch::Effect::kLastExit && !member.is_running;
-  return needs_start ? best->problem.AndRemedy({"to start etcd, run ", {"recover"}})
-                     : best->problem;
+  if (best->effect == Mismatch::Effect::kLastExit && !member.is_running)
+    return best->problem.AndRemedy({"to start etcd, run ", {"recover"}});
+  Status all;
+  for (const Mismatch& each : found) {
+    if (each.effect == best->effect) all = JoinErrors(all, each.problem);
+  }
+  return all;
 }
 
 }  // namespace
@@ -62,8 +66,7 @@ DownEtcd InspectDownEtcd(Files& files, const InstalledEtcd& etcd) {
   }
   const auto is_locked = IfPresent(files.IsLocked(datadir::DatabaseIn(etcd.data_dir)));
   if (is_locked.ok()) down.is_running = is_locked->value_or(false);
-  const auto version = FindBinaryVersion(etcd, env).IgnoreError("it is then not compared");
-  down.setup = ReadEtcdSetup(etcd, version.value_or(""), down.log, down.is_running == true, env);
+  down.setup = InspectEtcd(etcd, down.log, down.is_running == true, env);
   // A full disk can also keep the error out of the log.
   const Files::Path directory = etcd.wal_dir.value_or(etcd.data_dir);
   const Result<std::uint64_t> free = files.FreeBytes(directory);

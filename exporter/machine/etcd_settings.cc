@@ -81,7 +81,13 @@ Result<ProgramFlags> ParseEtcdFile(std::string_view text, std::string_view file)
     const bool is_peer = setting.key == "peer-transport-security";
     if (!is_peer && setting.key != "client-transport-security") continue;
     for (const config::TreeNode& each : setting.children) {
-      settings[(is_peer ? "peer-" : "") + each.key] = each.text;
+      std::vector<std::string> values;
+      for (const config::TreeNode& item : each.children) values.push_back(item.text);
+      const bool is_allow_list = each.key.starts_with("allowed-");
+      settings[std::string(is_peer         ? "peer-"
+                           : is_allow_list ? "client-"
+                                           : "") +
+               (is_allow_list ? "cert-" : "") + each.key] = each.text + Join(values, ",");
     }
   }
   return settings;

@@ -7,8 +7,11 @@
 #include "exporter/base/socket.h"
 #include "exporter/base/text.h"
 #include "exporter/base/x509.h"
+#include "exporter/datadir/data_directory.h"
+#include "exporter/machine/host_errors.h"
 #include "exporter/machine/listens.h"
 #include "exporter/machine/outdated_end.h"
+#include "exporter/machine/preflight.h"
 #include "exporter/machine/stored_member.h"
 
 namespace warden::machine {
@@ -16,11 +19,16 @@ namespace {
 
 constexpr std::size_t kPemBytesMax = std::size_t{1} << 20;
 
+bool HasComparableSettings(const InstalledEtcd& etcd) {
+  return !etcd.supervisor && etcd.distribution.empty() && !etcd.data_dir.empty();
+}
+
 void ReadComparedSettings(Files& files, const InstalledEtcd& etcd, EtcdSetup& setup) {
   std::vector<std::string> flags = ListenFlags();
   flags.insert(flags.end(), {"initial-advertise-peer-urls", "initial-cluster", "data-dir",
                              "wal-dir", "cert-file", "peer-cert-file", "peer-trusted-ca-file",
-                             "peer-client-cert-file", "peer-cert-allowed-cn"});
+                             "peer-client-cert-file", "peer-cert-allowed-cn", "name",
+                             "advertise-client-urls", "force-new-cluster", "v2-deprecation"});
   for (const std::string& flag : flags) {
     if (etcd.settings.Find(flag) != nullptr)
       setup.settings[flag] = LocateSetting(files, etcd, flag);
@@ -93,6 +101,11 @@ void CheckOwnAddresses(EtcdSetup& setup) {
     if (!ip.ok()) continue;
     const bool is_wildcard = address->host == "0.0.0.0" || address->host == "::";
     setup.is_local_by_address[address->host] = is_wildcard || !IsForeignAddress(*ip);
+    const BindResult bound = TryBind(*ip, address->port);
+    if (bound == BindResult::kNoAddress) setup.unbindable_addresses.push_back(address->host);
+    if (bound == BindResult::kFree &&
+        std::ranges::count(setup.GetList("listen-peer-urls"), url) > 0)
+      setup.has_unused_peer_url = true;
   }
 }
 
@@ -142,6 +155,7 @@ void StoredMember::ListFields(RecordFields& fields) {
   fields("cluster_version", cluster_version);
   fields("is_downgrading", is_downgrading);
   fields("has_keys", has_keys);
+  fields("applied_index", applied_index);
 }
 
 Setting EtcdSetup::Get(const std::string& flag) const {
@@ -160,9 +174,14 @@ void EtcdSetup::ListFields(RecordFields& fields) {
   fields("certificates", certificates);
   fields("key_errors", key_errors);
   fields("addresses", is_local_by_address);
+  fields("unbindable_addresses", unbindable_addresses);
+  fields("has_unused_peer_url", has_unused_peer_url);
+  fields("host_errors", host_errors);
+  fields("trial", trial);
   fields("binary", binary);
   fields("version", version);
   fields("stored", stored);
+  fields("uses_data_dir", uses_data_dir);
   fields("other_data_dir", other_data_dir);
   fields("other_wal_dir", other_wal_dir);
   fields("end", failure);
@@ -179,22 +198,43 @@ const std::vector<std::string>& ListenFlags() {
   return flags;
 }
 
-EtcdSetup ReadEtcdSetup(const InstalledEtcd& etcd, const std::string& version, const EtcdLog& log,
-                        bool is_running, const Env& env) {
+EtcdSetup ReadEtcdSetup(const InstalledEtcd& installed, const std::string& version,
+                        const EtcdLog& log, bool is_running, const Env& env) {
   Files& files = env.files;
+  const InstalledEtcd& etcd = installed.at_next_start();
   EtcdSetup setup{.source = etcd.source,
                   .is_in_container = etcd.is_in_container,
                   .binary = etcd.program.empty() ? etcd.image : etcd.program.string(),
                   .version = version};
-  if (!etcd.data_dir.empty()) setup.stored = ReadStoredMember(files, etcd.data_dir, etcd.wal_dir);
-  if (!etcd.supervisor && etcd.distribution.empty() && !etcd.data_dir.empty()) {
+  if (!etcd.data_dir.empty()) {
+    setup.stored = ReadStoredMember(files, installed.data_dir, installed.wal_dir);
+    setup.uses_data_dir = files.IsLocked(datadir::DatabaseIn(etcd.data_dir))
+                              .IgnoreError("the member is then matched by its URLs")
+                              .value_or(false);
+  }
+  if (HasComparableSettings(etcd)) {
     ReadComparedSettings(files, etcd, setup);
     for (const char* prefix : {"peer-", ""}) ReadTlsFiles(files, etcd, prefix, setup);
     if (!etcd.is_in_container) CheckOwnAddresses(setup);
-    if (!setup.stored.has_keys) setup.other_data_dir = FindOtherDataDir(files, etcd, log);
-    setup.other_wal_dir = FindOtherWalDir(files, etcd);
+    setup.other_data_dir = FindOtherDataDir(files, installed, log);
+    if (setup.other_data_dir.empty()) setup.other_wal_dir = FindOtherWalDir(files, installed);
+    setup.host_errors = FindHostErrors(files, etcd);
   }
+  if (!etcd.unknown.empty()) setup.trial.unchecked = NotUnderstood(etcd.unknown);
   if (!log.command.empty()) AddLogEvidence(etcd, log, is_running, env, setup);
+  return setup;
+}
+
+EtcdSetup InspectEtcd(const InstalledEtcd& installed, const EtcdLog& log, bool is_running,
+                      const Env& env) {
+  const InstalledEtcd& etcd = installed.at_next_start();
+  const Result<std::string> version = FindBinaryVersion(etcd, env);
+  EtcdSetup setup = ReadEtcdSetup(installed, version.ok() ? *version : "", log, is_running, env);
+  // The kubelet applies a changed manifest immediately, so a pod has no untried settings.
+  if (!HasComparableSettings(etcd) || etcd.program.empty()) return setup;
+  // FindBinaryVersion has also checked that the binary is safe to run.
+  setup.trial = version.ok() ? TrySettings(etcd, etcd.program, TrialDepth::kSettings, env)
+                             : SettingsVerdict{.unchecked = version.error()};
   return setup;
 }
 

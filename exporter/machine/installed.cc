@@ -26,6 +26,7 @@ void CompareWithProcess(InstalledEtcd running, InstalledEtcd& service) {
   running.unknown = service.unknown.empty()
                         ? "the running etcd's name or directories differ from its settings"
                         : service.unknown;
+  if (service.unknown.empty()) running.edited = std::make_shared<InstalledEtcd>(service);
   running.source = service.source;
   running.is_process = false;
   running.is_hint = false;

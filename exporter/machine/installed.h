@@ -62,6 +62,10 @@ struct InstalledEtcd {
   config::TlsConfig server_tls;   // the server's own certificate, and the CA of its clients
   std::string distribution = {};  // one of the names above; empty: none
   Status systemd_failure = {};    // why systemd has not confirmed the unit files
+  // The service's settings, if their name or directories differ from the running etcd's above.
+  std::shared_ptr<const InstalledEtcd> edited = {};
+
+  const InstalledEtcd& at_next_start() const { return edited ? *edited : *this; }
 };
 
 // Properties of the machine.

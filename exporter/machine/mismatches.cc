@@ -25,14 +25,8 @@ Status MismatchProblem(std::string cause, Remedy remedy) {
   return {Code::kFailedPrecondition, std::move(cause), std::move(remedy)};
 }
 
-Effect OutageIf(bool is_certain) {
-  return is_certain ? Effect::kOutage : Effect::kPossible;
-}
-
-// Returns the minor version, such as 5 for "3.5.21".
-std::optional<int> MinorOfVersion(std::string_view version) {
-  const std::vector<std::string_view> parts = Split(version, '.');
-  return parts.size() >= 2 && parts[0] == "3" ? ParseNumber<int>(parts[1]) : std::nullopt;
+Effect EffectIf(bool is_certain, const ComparedMember& member) {
+  return is_certain ? EffectOn(member) : Effect::kPossible;
 }
 
 std::string HostOfUrl(const std::string& url) {
@@ -84,14 +78,20 @@ void ComparePeerUrls(const ComparedMember& member, Mismatches& found) {
   const std::vector<std::string> advertised = setup.GetList(kAdvertisePeerFlag);
   const bool is_changed = !advertised.empty() && advertised != member.peer_urls;
   const std::string listed = Join(member.peer_urls, ",");
-  const ListenerMatch match = MatchListenUrls(setup, member.peer_urls);
-  if (match == ListenerMatch::kListens ||
-      (match == ListenerMatch::kOtherAddress && member.accepts_peers))
-    return;
-  // The old settings cannot be put back on a host that has moved, so `recover` has other advice.
   const bool has_moved = is_changed && HasAddressOf(setup, member.peer_urls.front()) != true &&
                          HostOfUrl(advertised.front()) != HostOfUrl(member.peer_urls.front());
-  if (has_moved) return;
+  if (has_moved && !member.works && HasAddressOf(setup, advertised.front()) == true) {
+    const std::string cause = fmt::format(
+        "the host has moved: {} is {}, but the member list has {}, where the other members connect",
+        setup.Get(kAdvertisePeerFlag).Place(), Join(advertised, ","), listed);
+    const Remedy advice("to see how to move the member, run ", {"recover", {"--dry-run"}});
+    found.push_back({.problem = MismatchProblem(cause, advice), .effect = Effect::kNewAddress});
+  }
+  const ListenerMatch match = MatchListenUrls(setup, member.peer_urls);
+  // A proxy can forward the URL, but connections prove that only if the settings are in effect.
+  const bool is_forwarded =
+      match == ListenerMatch::kOtherAddress && member.accepts_peers && !setup.has_unused_peer_url;
+  if (has_moved || match == ListenerMatch::kListens || is_forwarded) return;
 
   // A replaced or restored member gets its advertised URL.
   const bool fits_new_member = is_changed && ListensForPeersAt(setup, advertised);
@@ -104,32 +104,39 @@ void ComparePeerUrls(const ComparedMember& member, Mismatches& found) {
                   listen.Place(), listen.value, listed);
   const std::string revert =
       fmt::format("set the peer URLs in {} to {}, and restart etcd", listen.file, listed);
-  const Remedy update(
-      ". To keep the new URL, change the member list first, one member at a time, with ",
-      {"member update", {member.name, "--peer-urls", Join(advertised, ",")}},
-      ", which needs a quorum");
+  // `member update` needs a quorum, and a member that responds.
+  const Remedy update =
+      member.works
+          ? Remedy(
+                ". To keep the new URL, change the member list first, one member at a time, with ",
+                {"member update", {member.name, "--peer-urls", Join(advertised, ",")}})
+          : Remedy(". To change the URL once it works again, see ", {"help", {"members"}});
   found.push_back({.problem = MismatchProblem(
                        cause, fits_new_member ? Remedy(revert).Then(update) : Remedy(revert)),
-                   .effect = OutageIf(is_certain && !member.works),
+                   .effect = EffectIf(is_certain, member),
                    .check = kAddressCheck,
                    .prevents_new_cluster = is_certain && !fits_new_member});
 }
 
 void CompareListenAddresses(const ComparedMember& member, Mismatches& found) {
   const EtcdSetup& setup = member.setup;
-  if (member.is_running) return;
-  // With ip_nonlocal_bind, etcd can bind an address that the host does not have.
   const bool has_failed = setup.failure && setup.failure->cause == EndCause::kAddressMissing;
   for (const std::string& flag : ListenFlags()) {
     for (const std::string& url : setup.GetList(flag)) {
       if (HasAddressOf(setup, url) != false) continue;
+      // With ip_nonlocal_bind, etcd can bind an address that the host does not have.
+      const bool is_certain =
+          has_failed || std::ranges::count(setup.unbindable_addresses, HostOfUrl(url)) > 0;
+      // If it serves its peers at this address, we are in another network namespace.
+      const bool is_served = std::ranges::count(member.peer_urls, HostOfUrl(url), HostOfUrl) > 0;
+      if (member.is_running && (!is_certain || is_served || !member.works)) continue;
       const std::string cause = fmt::format("{} has {}, but this host does not have the address {}",
                                             setup.Get(flag).Place(), url, HostOfUrl(url));
       found.push_back(
           {.problem = MismatchProblem(cause, FailureOf(EndCause::kAddressMissing).advice),
-           .effect = OutageIf(has_failed),
+           .effect = EffectIf(member.works ? is_certain : has_failed, member),
            .check = kAddressCheck,
-           .prevents_new_cluster = has_failed});
+           .prevents_new_cluster = has_failed || member.works});
       return;
     }
   }
@@ -190,27 +197,42 @@ void CompareVersions(const ComparedMember& member, const std::vector<ComparedMem
   std::string advice = fmt::format("install etcd 3.{} again", *data);
   if (!is_older) advice += fmt::format(", and upgrade all members to 3.{} first", *data + 1);
   found.push_back({.problem = MismatchProblem(cause, advice),
-                   .effect = OutageIf(!member.works),
+                   .effect = EffectOn(member),
                    .check = kVersionCheck,
                    .prevents_new_cluster = is_far_ahead});
 }
 
 // A member that was pointed at an empty directory looks like one that has lost its data.
-void CompareDirectories(const EtcdSetup& setup, Mismatches& found) {
-  const auto add = [&](const char* flag, const char* content, const std::string& other) {
+void CompareDirectories(const ComparedMember& member, Mismatches& found) {
+  const EtcdSetup& setup = member.setup;
+  const auto add = [&](const char* flag, const char* content, const std::string& other,
+                       Effect effect) {
     if (other.empty()) return;
     const Setting setting = setup.Get(flag);
-    const std::string cause = fmt::format(
-        "{} is {}, which has no {}, but {} has this member's {}", setting.Place(),
-        setting.value.empty() ? "left at its default" : setting.value, content, other, content);
+    const std::string cause =
+        fmt::format("{} is {}, but this member's {} is in {}", setting.Place(),
+                    setting.value.empty() ? "left at its default" : setting.value, content, other);
     const std::string advice = fmt::format(
         "point etcd at {0} again, and restart it. If {0} is an outdated copy, rename it", other);
-    found.push_back({.problem = MismatchProblem(cause, advice),
-                     .effect = Effect::kOutage,
-                     .check = kFlagsCheck});
+    found.push_back(
+        {.problem = MismatchProblem(cause, advice), .effect = effect, .check = kFlagsCheck});
   };
-  add("data-dir", "data", setup.other_data_dir);
-  add("wal-dir", "WAL", setup.other_wal_dir);
+  add("data-dir", "data", setup.other_data_dir,
+      setup.uses_data_dir ? Effect::kOutage : EffectOn(member));
+  add("wal-dir", "WAL", setup.other_wal_dir, EffectOn(member));
+}
+
+void AddStartErrors(const ComparedMember& member, Mismatches& found) {
+  const EtcdSetup& setup = member.setup;
+  const auto add = [&](const Status& problem, const char* check) {
+    found.push_back({problem, EffectOn(member), check, /*prevents_new_cluster=*/true});
+  };
+  for (const Status& each : setup.trial.rejected) add(each, kFlagsCheck);
+  if (!member.works) return;
+  for (const Status& each : setup.host_errors) add(each, kFlagsCheck);
+  const Setting force = setup.Get(kForceNewClusterCheck);
+  if (member.has_peers && EtcdSettings{.flags = {{force.name, force.value}}}.IsOn(force.name))
+    add(DescribeForceNewCluster(force), kForceNewClusterCheck);
 }
 
 Status DescribeServiceExit(const ComparedMember& member, const ServiceExit& exit) {
@@ -219,7 +241,7 @@ Status DescribeServiceExit(const ComparedMember& member, const ServiceExit& exit
   const bool has_limit = !limit.value.empty() && limit.value != "infinity";
   const std::string present =
       limit.value.empty() ? "" : fmt::format("; {} is now {}", limit.Place(), limit.value);
-  const std::string raise = fmt::format("raise {} with `systemctl edit {}`", limit.name, unit);
+  const std::string raise = fmt::format("raise {} with `sudo systemctl edit {}`", limit.name, unit);
   if (exit.reason == ServiceExit::Reason::kOutOfMemory) {
     return MismatchProblem(
         fmt::format("etcd last ran out of memory: [{}]{}", exit.message, present),
@@ -253,13 +275,33 @@ std::vector<Mismatches> FindMismatches(const std::vector<ComparedMember>& member
   for (std::size_t i = 0; i < members.size(); ++i) {
     const ComparedMember& member = members[i];
     CompareVersions(member, members, found[i]);
-    CompareDirectories(member.setup, found[i]);
+    AddStartErrors(member, found[i]);
+    CompareDirectories(member, found[i]);
     CompareListenAddresses(member, found[i]);
     ComparePeerUrls(member, found[i]);
     CompareMemberLists(member, members, found[i]);
     AddLastExit(member, found[i]);
   }
   return found;
+}
+
+Effect EffectOn(const ComparedMember& member) {
+  return member.works ? Effect::kAtRestart : Effect::kOutage;
+}
+
+Status DescribeMismatch(const Mismatch& mismatch) {
+  if (mismatch.effect != Effect::kAtRestart) return mismatch.problem;
+  return mismatch.problem.WithContext("would not survive a restart");
+}
+
+Status DescribeForceNewCluster(const Setting& setting) {
+  return MismatchProblem(setting.Place() + " removes all other members on every start",
+                         "remove this setting");
+}
+
+std::optional<int> MinorOfVersion(std::string_view version) {
+  const std::vector<std::string_view> parts = Split(version, '.');
+  return parts.size() >= 2 && parts[0] == "3" ? ParseNumber<int>(parts[1]) : std::nullopt;
 }
 
 bool HasEffect(const Mismatches& mismatches, Mismatch::Effect effect) {

@@ -7,8 +7,7 @@
 
 #include "exporter/base/socket.h"
 #include "exporter/base/text.h"
-#include "exporter/base/wording.h"
-#include "exporter/base/x509_chain.h"
+#include "exporter/machine/certificate_mismatches.h"
 #include "exporter/machine/listens.h"
 
 namespace warden::machine {
@@ -60,23 +59,19 @@ Result<Certificates> ReadCertificates(Files& files, const Files::Path& path) {
   return ParseCertificates(text, path.string());
 }
 
-// Describes what is wrong with the leaf certificate, or returns an empty string.
-std::string FindCertificateProblem(const Certificates& chain, const InstalledEtcd& etcd,
-                                   const Env& env) {
-  const Result<Validity> validity = ValidityOf(chain.front().get());
-  if (!validity.ok()) return "has no readable dates";
-  const WallTime now = env.clock.Now();
-  if (validity->not_after <= now) return "expired on " + Absolute(validity->not_after);
-  if (validity->not_before > now) return "is valid from " + Absolute(validity->not_before);
-  for (const std::string& url : etcd.peer_urls) {
-    const Result<HostAndPort> address = ParseHostAndPort(url);
-    if (!url.starts_with("https://") || !address.ok()) continue;
-    if (!CoversHost(chain.front(), address->host)) return "is not valid for " + address->host;
+Status CheckPeerChain(const Result<Certificates>& chain, const InstalledEtcd& etcd,
+                      const Env& env) {
+  const std::string file = etcd.peer_cert_file.string();
+  if (!chain.ok()) {
+    return chain.error()
+        .WithContext("the certificate " + file + " cannot be read")
+        .WithRemedy(FailureOf(EndCause::kCertificateUnusable).advice);
   }
-  const Result<Certificates> trusted = ReadCertificates(env.files, etcd.peer_ca_file);
-  const auto followed =
-      trusted.ok() ? FollowChain(chain.front(), chain, *trusted, now) : std::nullopt;
-  return followed && followed->fault ? followed->why : "";
+  const Certificates trusted = ReadCertificates(env.files, etcd.peer_ca_file)
+                                   .IgnoreError("the issuer is then not checked")
+                                   .value_or(Certificates());
+  const bool is_client = !trusted.empty() && etcd.settings.Get("peer-client-cert-file").empty();
+  return CheckOwnCertificate(*chain, trusted, {file, etcd.peer_urls, is_client}, env.clock.Now());
 }
 
 }  // namespace
@@ -116,13 +111,12 @@ Finding CheckPeerCertificate(const InstalledEtcd& etcd, const Env& env) {
     finding.found = chain.error().message();
     return finding;
   }
-  const std::string fault = chain.ok() ? FindCertificateProblem(*chain, etcd, env)
-                                       : "cannot be read (" + chain.error().message() + ")";
-  finding.found = "the peer certificate " + etcd.peer_cert_file.string() + " " +
-                  (fault.empty() ? "is valid for " + Join(etcd.peer_urls, ", ") : fault);
-  if (fault.empty()) return finding;
-  finding.severity = Severity::kError;
-  finding.advice = "issue a new certificate; with kubeadm, run `kubeadm certs renew etcd-peer`";
+  const Status usable = CheckPeerChain(chain, etcd, env);
+  finding.severity = usable.ok() ? Severity::kOk : Severity::kError;
+  finding.found = usable.ok() ? "the peer certificate " + etcd.peer_cert_file.string() +
+                                    " is valid for " + Join(etcd.peer_urls, ", ")
+                              : usable.cause();
+  finding.advice = usable.remedy();
   return finding;
 }
 

@@ -8,6 +8,7 @@
 #include "exporter/base/version.h"
 #include "exporter/datadir/target.h"
 #include "exporter/machine/kubeadm_checks.h"
+#include "exporter/machine/mismatches.h"
 #include "exporter/machine/peer_checks.h"
 
 namespace warden::machine {
@@ -30,15 +31,16 @@ Finding CheckConflicts(const EtcdSettings& settings) {
           .advice = "remove the flag or the variable"};
 }
 
-Finding CheckForceNewCluster(const InstalledEtcd& etcd, const StartConditions& conditions) {
+Finding CheckForceNewCluster(Files& files, const InstalledEtcd& etcd,
+                             const StartConditions& conditions) {
   if (!etcd.settings.IsOn("force-new-cluster")) {
     return {.subject = kForceNewClusterCheck, .found = "the setting is off"};
   }
+  const Status problem = DescribeForceNewCluster(LocateSetting(files, etcd, "force-new-cluster"));
   return {.severity = conditions.other_peer_urls.empty() ? Severity::kWarning : Severity::kError,
           .subject = kForceNewClusterCheck,
-          .found = etcd.source +
-                   " has force-new-cluster, which removes all other members on every start",
-          .advice = "remove --force-new-cluster or ETCD_FORCE_NEW_CLUSTER from the settings"};
+          .found = problem.cause(),
+          .advice = problem.remedy()};
 }
 
 Finding CheckBinaryVersion(const InstalledEtcd& etcd, const StartConditions& conditions,
@@ -105,7 +107,7 @@ Findings CheckStart(const InstalledEtcd& etcd, const StartConditions& conditions
              .subject = kFlagsCheck,
              .found = "the settings of the etcd in " + etcd.source + " are unknown"}};
   }
-  Findings findings = {CheckConflicts(settings), CheckForceNewCluster(etcd, conditions),
+  Findings findings = {CheckConflicts(settings), CheckForceNewCluster(env.files, etcd, conditions),
                        CheckBinaryVersion(etcd, conditions, env)};
   if (!etcd.systemd_failure.ok()) {
     findings.push_back(

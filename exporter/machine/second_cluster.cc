@@ -45,7 +45,7 @@ std::vector<config::Endpoint> GuessListedEndpoints(const InstalledEtcd& etcd,
 bool ServesSecondCluster(const etcd::EndpointView& host, const InstalledEtcd& etcd,
                          std::uint64_t cluster_id) {
   const std::optional<etcd::MemberStatus>& status = host.status.value;
-  if (!status || status->cluster_id == cluster_id || status->leader_id == 0) return false;
+  if (!status || status->cluster_id == cluster_id) return false;
   if (!host.member_list || !host.member_list->value) return false;
   // A former member's host may now belong to an unrelated cluster.
   return std::ranges::any_of(*host.member_list->value, [&](const etcd::Member& each) {

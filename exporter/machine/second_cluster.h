@@ -11,7 +11,7 @@
 namespace warden::machine {
 
 // Queries the other hosts in the --initial-cluster of `etcd`, the only member of `cluster_id`.
-// Fails if one has a leader in another cluster that lists this member's peer URL. A host that does
+// Fails if one is in another cluster that lists this member's peer URL. A host that does
 // not respond is no error, because the setting often lists members that were removed long ago.
 Status CheckForSecondCluster(const InstalledEtcd& etcd, std::uint64_t cluster_id, const Env& env);
 

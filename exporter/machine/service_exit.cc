@@ -68,6 +68,8 @@ std::optional<ServiceExit> ReadServiceExit(Files& files, const InstalledEtcd& et
   if (!found && !log.lines.empty()) return std::nullopt;
   ProgramFlags shown = ShowExitProperties(etcd.source);
   for (const ExitReason reason : {ExitReason::kStartTimeout, ExitReason::kOutOfMemory}) {
+    // A slow stop has the same result.
+    if (reason == ExitReason::kStartTimeout && shown["TimeoutStartUSec"] == "infinity") continue;
     if (!found && shown["Result"] == ExitReasonName(reason))
       found = ServiceExit{reason, "Result=" + shown["Result"]};
   }

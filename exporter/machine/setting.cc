@@ -52,7 +52,10 @@ Setting LocateUnitSetting(Files& files, const InstalledEtcd& etcd, const std::st
   Setting setting{.name = key, .file = etcd.source};
   for (const Files::Path& path : etcd.settings_files) {
     for (const auto& [name, value] : ReadSection(ReadForLocation(files, path), "[Service]")) {
-      if (name == key) setting = {.name = key, .value = value, .file = path.string()};
+      // systemd still accepts the older or more general names.
+      const bool is_alias = (key == "MemoryMax" && name == "MemoryLimit") ||
+                            (key == "TimeoutStartSec" && name == "TimeoutSec");
+      if (name == key || is_alias) setting = {.name = name, .value = value, .file = path.string()};
     }
   }
   return setting;

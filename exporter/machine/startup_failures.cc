@@ -58,7 +58,7 @@ const std::vector<StartupFailure> kStartupFailures = {
      .patterns = {"detected disallowed custom content in v2store", "illegal v2store content",
                   "detected disallowed v2 WAL"},
      .meaning = "the member has v2 API data, which etcd 3.6 and later reject",
-     .advice = "go back to etcd 3.5 and migrate or delete the v2 keys"},
+     .advice = Remedy("go back to etcd 3.5, and ").Then(kV2DataAdvice)},
     {.cause = EndCause::kVersionMismatch,
      .name = "version-mismatch",
      .patterns = {"cluster cannot be downgraded", "invalid downgrade",
@@ -198,8 +198,8 @@ Remedy AdviseOnEnd(EndCause cause, const std::string& member) {
       .command = "member replace", .arguments = {member, "--force"}, .runs_elsewhere = true};
   // This member's data is stale if the others have kept running.
   return advice
-      .Then(Remedy(". They stay in the WAL, so if the cluster has a quorum, then run ", replace,
-                   " on this member's host"))
+      .Then(Remedy(". Deleted keys stay in the WAL, so if the cluster has a quorum, then run ",
+                   replace, " on this member's host"))
       .Then(Remedy(". Only if no member is running, ", {"recover", {"--from-member", member}},
                    " rebuilds the cluster without them"));
 }

@@ -42,6 +42,11 @@ enum class EndCause : std::uint8_t {
   kOther,
 };
 
+// For members that still run etcd 3.5.
+inline constexpr const char* kV2DataAdvice =
+    "migrate or delete the v2 keys until `etcdutl check v2store` of 3.5.32 or later passes. If you "
+    "do not need them, start etcd 3.6.13 or later with --v2-deprecation=write-only-skip-check";
+
 struct StartupFailure {
   EndCause cause;
   std::string_view name;                   // a stable reason code

@@ -34,6 +34,7 @@ Status ReadSmallBuckets(Files& files, const Files::Path& data_dir, StoredMember&
   WARDEN_ASSIGN_OR_RETURN(const auto keys, mvcc::KeySpace::Open(*file, state.size_bytes));
   const mvcc::Contents& contents = keys.contents();
   stored.members = contents.members;
+  stored.applied_index = contents.consistent_index.value_or(0);
   stored.cluster_version = contents.cluster_version;
   stored.is_downgrading = contents.downgrade && contents.downgrade->enabled;
   const auto stop_at_first = [&](const mvcc::Entry& /*entry*/) {
@@ -57,6 +58,18 @@ std::set<Files::Path> ListLoggedDataDirs(const EtcdLog& log) {
   return directories;
 }
 
+// The default data directory is NAME.etcd, so a member starts empty when its name changes.
+std::set<Files::Path> ListDirsOfOtherNames(Files& files, const InstalledEtcd& etcd) {
+  std::set<Files::Path> directories;
+  if (etcd.data_dir.filename() != (etcd.name.empty() ? "default" : etcd.name) + ".etcd") return {};
+  const Files::Path parent = etcd.data_dir.parent_path();
+  const auto entries = files.ListNames(parent).IgnoreError("what is unknown is not compared");
+  for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
+    if (entry.name.ends_with(".etcd")) directories.insert(parent / entry.name);
+  }
+  return directories;
+}
+
 }  // namespace
 
 StoredMember ReadStoredMember(Files& files, const Files::Path& data_dir,
@@ -70,28 +83,42 @@ StoredMember ReadStoredMember(Files& files, const Files::Path& data_dir,
   return stored;
 }
 
-std::string FindOtherDataDir(Files& files, const InstalledEtcd& etcd, const EtcdLog& log) {
+std::string FindOtherDataDir(Files& files, const InstalledEtcd& installed, const EtcdLog& log) {
+  const InstalledEtcd& etcd = installed.at_next_start();
   StoredMember own;
   const Status read = ReadSmallBuckets(files, etcd.data_dir, own);
-  if (own.has_keys || (!read.ok() && read.code() != Code::kNotFound)) return "";
+  if (!read.ok() && read.code() != Code::kNotFound) return "";
 
-  std::set<Files::Path> candidates = ListLoggedDataDirs(log);
-  candidates.insert({"/var/lib/etcd", "/var/lib/etcd/default", "/var/lib/etcd/default.etcd",
-                     etcd.data_dir.parent_path()});
+  std::set<Files::Path> candidates = ListDirsOfOtherNames(files, etcd);
+  if (!own.has_keys) {
+    candidates.merge(ListLoggedDataDirs(log));
+    candidates.insert({"/var/lib/etcd", "/var/lib/etcd/default", "/var/lib/etcd/default.etcd",
+                       etcd.data_dir.parent_path(), installed.data_dir});
+  }
+  std::vector<std::string> own_urls = etcd.peer_urls;
+  if (own_urls.empty()) own_urls = {"http://localhost:2380"};
   for (const Files::Path& directory : candidates) {
-    const StoredMember other = ReadStoredMember(files, directory, etcd.wal_dir);
+    if (directory == etcd.data_dir) continue;
+    const StoredMember other = ReadStoredMember(files, directory, installed.wal_dir);
     const std::vector<std::string> urls = other.PeerUrls();
-    if (other.has_keys && std::ranges::find_first_of(urls, etcd.peer_urls) != urls.end())
+    // A restore also leaves a directory with a longer history, but creates another cluster.
+    const bool is_continued =
+        own.has_keys && (other.applied_index <= own.applied_index ||
+                         other.cluster_id != ReadStoredMember(files, etcd.data_dir, {}).cluster_id);
+    if (other.has_keys && !is_continued && std::ranges::find_first_of(urls, own_urls) != urls.end())
       return directory.string();
   }
   return "";
 }
 
-std::string FindOtherWalDir(Files& files, const InstalledEtcd& etcd) {
-  if (!etcd.wal_dir || ReadIdsIn(files, *etcd.wal_dir).status().code() != Code::kNotFound)
-    return "";
+std::string FindOtherWalDir(Files& files, const InstalledEtcd& installed) {
+  const InstalledEtcd& etcd = installed.at_next_start();
   const Files::Path usual = DefaultWalDir(etcd.data_dir);
-  return ReadIdsIn(files, usual).ok() ? usual.string() : "";
+  if (ReadIdsIn(files, etcd.wal_dir.value_or(usual)).status().code() != Code::kNotFound) return "";
+  for (const Files::Path& each : {usual, installed.wal_dir.value_or(usual)}) {
+    if (ReadIdsIn(files, each).ok()) return each.string();
+  }
+  return "";
 }
 
 }  // namespace warden::machine

@@ -11,12 +11,13 @@ namespace warden::machine {
 StoredMember ReadStoredMember(Files& files, const Files::Path& data_dir,
                               const std::optional<Files::Path>& wal_dir);
 
-// If the data directory has no keys, returns another one with keys of this member, or else an empty
-// string. It looks only where etcd's log or a package's default points, so a directory that was
-// renamed on purpose does not count.
-std::string FindOtherDataDir(Files& files, const InstalledEtcd& etcd, const EtcdLog& log);
+// Returns another directory with this member's keys if the configured one has none, or if it is
+// named after the member and has a shorter history. It looks only where the running etcd, its log,
+// an earlier name or a package's default points, so a directory that was renamed on purpose does
+// not count. Returns an empty string if there is none.
+std::string FindOtherDataDir(Files& files, const InstalledEtcd& installed, const EtcdLog& log);
 
-// If --wal-dir has no WAL but the default place does, returns that place.
-std::string FindOtherWalDir(Files& files, const InstalledEtcd& etcd);
+// If the configured place has no WAL, returns the default one or the running etcd's, if that has.
+std::string FindOtherWalDir(Files& files, const InstalledEtcd& installed);
 
 }  // namespace warden::machine

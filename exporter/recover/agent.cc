@@ -25,6 +25,7 @@
 #include "exporter/recover/member_steps.h"
 #include "exporter/recover/readiness.h"
 #include "exporter/recover/salvage.h"
+#include "exporter/recover/upgrade_check.h"
 #include "exporter/remote/link.h"
 #include "exporter/upkeep/claim.h"
 #include "exporter/upkeep/member_change.h"
@@ -107,6 +108,8 @@ class Agent {
         return WriteRecord(inspector_->CompareStopped(*etcd::MakeCluster(access, env_.clock)));
       case Step::kCheckRepair:
         return WriteRecord(inspector_->CheckRepair(request.members, credentials_));
+      case Step::kTryBinary:
+        return ReceiveAndTryBinary();
       case Step::kCheckStart:
       case Step::kGiveUpStart: {
         WARDEN_ASSIGN_OR_RETURN(const StartResult start,
@@ -373,6 +376,13 @@ class Agent {
     WARDEN_ASSIGN_OR_RETURN(const restore::Plan plan, restore::ParsePlan(journal.plan));
     WARDEN_RETURN_IF_ERROR(files_.RemoveTree(WorkDirectory()));
     return machine::CheckRoom(files_, WorkDirectory(), plan.snapshot.size_bytes).status();
+  }
+
+  Result<Json> ReceiveAndTryBinary() {
+    WARDEN_ASSIGN_OR_RETURN(const auto scratch,
+                            TemporaryDirectory::Create(files_, ScratchDirectory()));
+    WARDEN_RETURN_IF_ERROR(link_.ReceiveFile(files_, scratch->path() / "etcd"));
+    return WriteRecord(TryBinary(etcd_, scratch->path() / "etcd", env_));
   }
 
   SalvageResult Replay(bool has_base) {

@@ -7,6 +7,7 @@
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/recover/distribution_steps.h"
+#include "exporter/recover/host_comparison.h"
 #include "exporter/recover/proposal.h"
 #include "exporter/remote/connection.h"
 #include "exporter/upkeep/tls_failure.h"
@@ -134,7 +135,7 @@ class Assigner {
   bool RefuseMisconfigured(std::size_t i) {
     std::vector<Status> problems;
     for (const machine::Mismatch& each : members_[i].mismatches) {
-      if (each.effect == machine::Mismatch::Effect::kOutage) problems.push_back(each.problem);
+      if (IsBlocking(each)) problems.push_back(DescribeMismatch(each));
     }
     return RefuseAll(i, problems);
   }
@@ -146,7 +147,7 @@ class Assigner {
     for (const machine::Mismatch& each : members_[i].mismatches) {
       if (each.prevents_new_cluster) {
         problems.push_back(each.problem.WithContext("it could not join the new cluster"));
-      } else if (each.effect == machine::Mismatch::Effect::kOutage) {
+      } else if (IsBlocking(each)) {
         decision_.reasons.push_back(members_[i].Label() + ": " + each.problem.cause() + ".");
       }
     }

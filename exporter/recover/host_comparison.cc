@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/machine/preflight.h"
+
 namespace warden::recover {
 namespace {
 
@@ -59,6 +61,8 @@ void CompareHosts(ClusterSurvey& survey, const std::vector<std::string>& ignored
   std::vector<machine::Mismatches> found = machine::FindMismatches(compared, survey.now);
   for (std::size_t i = 0; i < inspected.size(); ++i) {
     for (machine::Mismatch& each : found[i]) {
+      if (each.check == machine::kCertificateCheck)
+        inspected[i]->view.certificate = SeverityName(Severity::kError);
       if (std::ranges::count(ignored, each.check) == 0) continue;
       each.effect = MismatchEffect::kPossible;
       each.prevents_new_cluster = false;
@@ -67,10 +71,20 @@ void CompareHosts(ClusterSurvey& survey, const std::vector<std::string>& ignored
   }
 }
 
+bool IsBlocking(const machine::Mismatch& mismatch) {
+  return mismatch.effect == MismatchEffect::kOutage ||
+         mismatch.effect == MismatchEffect::kAtRestart;
+}
+
 std::vector<Status> ListHostFindings(const MemberFacts& member, bool is_started) {
   std::vector<Status> findings;
   for (const machine::Mismatch& each : member.mismatches) {
-    if (each.effect != MismatchEffect::kOutage) findings.push_back(each.problem);
+    // The plan or its blocker says what to do about a new address.
+    if (each.effect == MismatchEffect::kNewAddress) {
+      findings.push_back(each.problem.WithRemedy({}));
+    } else if (!IsBlocking(each)) {
+      findings.push_back(each.problem);
+    }
   }
   // It explains missing members and writes, so it is also shown if the plan never checks blockers.
   for (const Status& each : member.view.blockers) {

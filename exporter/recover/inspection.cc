@@ -29,9 +29,6 @@ constexpr Seconds kQueryTimeout{3};
 Remedy AdviseOn(const diagnosis::MemberVerdict& member, const diagnosis::Verdict& verdict) {
   if (!member.remedies.empty()) return upkeep::JoinRemedies(member.remedies);
   for (const Finding& finding : verdict.findings) {
-    if (finding.cause == Cause::kAlarmNoSpace) {
-      return {"reclaim space and clear the alarm with ", {"defragment"}};
-    }
     if (finding.cause == Cause::kAlarmCorrupt) {
       return "once all members have the same data, clear the alarm with `etcdctl alarm disarm`";
     }

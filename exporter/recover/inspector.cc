@@ -5,6 +5,7 @@
 #include "exporter/datadir/data_directory.h"
 #include "exporter/datadir/startup_check.h"
 #include "exporter/etcd/scan_time.h"
+#include "exporter/machine/host_errors.h"
 #include "exporter/machine/mismatches.h"
 #include "exporter/machine/supervised_node.h"
 #include "exporter/recover/database.h"
@@ -55,7 +56,9 @@ HostFacts HostInspector::Inspect(const Member& listed, const etcd::ClusterOption
   // A working member without writes may have been started on the wrong directory.
   const bool needs_log = !works || !facts.data.history.has_writes();
   const machine::EtcdLog log = needs_log ? ReadEtcdLog(env_.files, etcd_) : machine::EtcdLog();
-  facts.setup = ReadEtcdSetup(etcd_, facts.version, log, facts.is_running, env_);
+  facts.setup = InspectEtcd(etcd_, log, facts.is_running, env_);
+  if (const Status& trial = facts.setup.trial.unchecked; !trial.ok())
+    facts.unchecked.push_back(trial.WithContext("whether etcd accepts its settings"));
 
   const Member& stored = itself == known.end() ? listed : *itself;
   // A cluster that is rebuilt with URLs at which etcd no longer listens would never form.
@@ -99,7 +102,8 @@ HashComparison HostInspector::CompareStopped(etcd::Cluster& cluster) {
 }
 
 Readiness HostInspector::CheckRepair(const Members& members, const Credentials& credentials) {
-  Readiness readiness{.start = FindStartBlockers(etcd_)};
+  Readiness readiness;
+  if (Status access = machine::CheckDataAccess(etcd_); !access.ok()) readiness.start = {access};
   const Status opened = WithNode([&](machine::MemberNode& node) {
     readiness.replace = FindJoinBlockers(etcd_, members, node, env_.files);
   });
@@ -107,12 +111,6 @@ Readiness HostInspector::CheckRepair(const Members& members, const Credentials& 
   const auto database = Database::Open(env_.files, datadir::DatabaseIn(etcd_.data_dir));
   const Status login =
       database.ok() ? database->CheckLogin(credentials, env_.clock.Now(), env_.stop) : Status();
-  const Result<std::string> version = machine::FindBinaryVersion(etcd_, env_);
-  if (database.ok() && version.ok() && IsTooOld(*version, database->keys().contents())) {
-    readiness.start.push_back(Refusal("etcd " + *version + " cannot start on data of etcd " +
-                                          database->keys().contents().cluster_version,
-                                      "install that version again"));
-  }
   if (login.code() == Code::kUnauthenticated) readiness.login = {login};
   if (database.ok()) readiness.cluster_version = database->keys().contents().cluster_version;
   // SalvageSteps::Check reports a database that cannot be found.

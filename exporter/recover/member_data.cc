@@ -170,7 +170,7 @@ void MemberDataReader::SetLog(datadir::LogState log) {
                  .last_index = std::max(log.last_index(), applied),
                  .all = FindWrites(log.entries, applied, log.last_index()),
                  .confirmed = FindWrites(log.entries, applied, std::max(log.commit, applied))};
-  history.has_v2_keys = history.has_v2_keys || log.has_v2_writes;
+  history.has_v2_keys = history.has_v2_keys || log.last_v2_write > 0;
   entries_ = std::move(log.entries);
 }
 

@@ -52,6 +52,7 @@ struct Options {
   std::vector<std::string> ignored = {};  // --ignore: preflight checks to skip
   Milliseconds timeout{600'000};          // for each step that waits
   bool is_preview = false;                // --dry-run
+  bool compares_hashes = true;            // that pauses each member's writes
   // Takes a backup after the recovery, and returns its ID. If it is unset or fails, a member saves
   // a snapshot on its own host instead.
   std::function<Result<std::string>()> take_backup = {};

@@ -13,15 +13,9 @@ namespace warden::recover {
 // Fails unless etcd runs as a service, static pod or container whose settings could be parsed.
 Status CheckIsManaged(const machine::InstalledEtcd& etcd);
 
-// Checks that etcd can write its files.
-std::vector<Status> FindStartBlockers(const machine::InstalledEtcd& etcd);
-
 // Dry-runs the settings change with which this etcd would join `members`, and checks that its old
 // data can be set aside.
 std::vector<Status> FindJoinBlockers(const machine::InstalledEtcd& etcd, const Members& members,
                                      machine::MemberNode& node, Files& files);
-
-// Whether this etcd version would refuse to start because the data has a newer cluster version.
-bool IsTooOld(const std::string& version, const mvcc::Contents& contents);
 
 }  // namespace warden::recover

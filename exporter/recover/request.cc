@@ -6,13 +6,14 @@
 namespace warden::recover {
 
 std::string_view StepName(Step step) {
-  constexpr std::array<std::string_view, 37> kNames = {"identify",
+  constexpr std::array<std::string_view, 38> kNames = {"identify",
                                                        "open",
                                                        "ask",
                                                        "sample",
                                                        "compare",
                                                        "compare-stopped",
                                                        "check-repair",
+                                                       "try-binary",
                                                        "check-salvage",
                                                        "start",
                                                        "check-start",

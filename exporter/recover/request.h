@@ -25,6 +25,7 @@ enum class Step : std::uint8_t {
   kCompare,           // returns a HashComparison of the running members
   kCompareStopped,    // returns a HashComparison of the stopped database
   kCheckRepair,       // returns the Readiness for a start and a replacement
+  kTryBinary,         // receives an etcd binary, and returns a BinaryTrial
   kCheckSalvage,      // checks that the WAL could be replayed here
   kStart,             // starts etcd on its existing data, without waiting
   kCheckStart,        // returns a StartResult

@@ -387,7 +387,29 @@ class Surveyor {
       if (!is_wanted) each.failure = Refusal("it was not asked");
       if (each.failure.ok()) wanted.push_back(opened_);
     }
+    WARDEN_RETURN_IF_ERROR(agents_.Open(wanted));
+    std::erase_if(wanted, [&](std::size_t i) { return !UseConfiguredHost(all_[i]); });
     return agents_.Open(wanted);
+  }
+
+  // After hosts have moved, only the settings have their new addresses. The agent there still has
+  // to find this member before it gets any credentials.
+  bool UseConfiguredHost(MemberFacts& member) const {
+    if (member.host_facts || member.is_named || member.host.empty()) return false;
+    for (const MemberFacts& other : all_) {
+      if (!other.host_facts) continue;
+      // Usually the settings are the outdated ones, so they count only on a host that has moved.
+      const std::vector<std::string> stored = other.host_facts->setup.stored.PeerUrls();
+      if (stored.empty() || stored == other.host_facts->configured_peer_urls) continue;
+      for (const Member& configured : ParseMembers(other.host_facts->initial_cluster)) {
+        const std::string host = HostOf(configured);
+        if (configured.name != member.member.name || host.empty() || host == member.host) continue;
+        member.host = host;
+        member.failure = {};
+        return true;
+      }
+    }
+    return false;
   }
 
   Status CheckGone() const {
@@ -426,7 +448,7 @@ class Surveyor {
     }
     survey_.now = env_.clock.Now();
     CompareHosts(survey_, options_.ignored);
-    if (options_.has_restore_source()) return {};
+    if (options_.has_restore_source() || !options_.compares_hashes) return {};
     WARDEN_RETURN_IF_ERROR(CompareRunning(reached));
     return CompareStopped(reached);
   }

@@ -91,7 +91,11 @@ Result<const EtcdCandidate*> ChooseByPort(std::vector<const EtcdCandidate*> etcd
   };
   const int best = rank(std::ranges::max(etcds, {}, rank));
   std::erase_if(etcds, [&](const EtcdCandidate* each) { return rank(each) < best; });
-  if (etcds.size() == 1 || best == 0) return etcds.front();
+  // A running etcd and its edited unit can look like two instances, but they share their port.
+  const auto has_same_url = [&](const EtcdCandidate* each) {
+    return each->access->endpoint.url == etcds.front()->access->endpoint.url;
+  };
+  if (best == 0 || std::ranges::all_of(etcds, has_same_url)) return etcds.front();
   std::vector<std::string> names;
   names.reserve(etcds.size());
   for (const EtcdCandidate* each : etcds)

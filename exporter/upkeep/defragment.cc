@@ -294,8 +294,10 @@ Status EndNoSpace(const std::function<Status()>& try_write, const DefragmentCont
   const std::string why = WhyNoSpaceStays(look.spaces);
   if (!why.empty()) {
     return {Code::kResourceExhausted, what + ": " + why,
-            std::string("delete keys or raise the quota") +
-                (context.quota_bytes ? ", also in quota_backend_bytes of the configuration" : "")};
+            diagnosis::AdviseOnFullDatabase().Then(
+                context.quota_bytes
+                    ? ". A new quota also goes into quota_backend_bytes of the configuration"
+                    : "")};
   }
   for (const std::uint64_t id : raised_by) {
     const auto error =

@@ -102,6 +102,11 @@ class MaintenanceStart {
     WARDEN_RETURN_IF_ERROR(CheckCanSpare(state, outcome_.member, request_));
     WARDEN_RETURN_IF_ERROR(Plan().status());
     WARDEN_RETURN_IF_ERROR(CheckOwnClock(state, outcome_.member, context_));
+    // The window of a member that is being worked on can be extended, whatever its settings are.
+    if (!is_extension_) {
+      WARDEN_RETURN_IF_ERROR(
+          request_.check_restart(state, outcome_.member).WithCode(Code::kAborted));
+    }
     // A backup can take long, so it runs before the window starts and without the lock.
     WARDEN_RETURN_IF_ERROR(request_.ensure_backup(state).WithCode(Code::kAborted));
     if (request_.is_preview) {

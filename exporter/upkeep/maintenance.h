@@ -31,6 +31,10 @@ struct MaintenanceRequest {
   // Only for StartMaintenance.
   Milliseconds duration{};
   bool allows_unhealthy_members = false;  // other members may be unhealthy while a quorum remains
+  // Fails if the member would not come back after a restart.
+  std::function<Status(const Look&, const etcd::Member&)> check_restart = [](const auto&...) {
+    return Status();
+  };
   // Called once the member can be spared, also in a dry run. A failure ends the wait.
   std::function<Status(const Look&)> ensure_backup = [](const Look&) { return Status(); };
   // Called once the window is open, also in a dry run. May block until monitoring has seen it.

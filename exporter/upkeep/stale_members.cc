@@ -122,6 +122,24 @@ Status CheckNoStaleMembers(const Look& state, etcd::Cluster& cluster, const Env&
   return CheckForStaleMembers(state, std::nullopt, cluster, env);
 }
 
+Status CheckStoredMembers(const etcd::MemberList& in_database, const etcd::MemberList& in_cluster) {
+  std::vector<std::string> faults;
+  for (const etcd::Member& member : in_database) {
+    const auto known = std::ranges::find(in_cluster, member.id, &etcd::Member::id);
+    if (known == in_cluster.end()) {
+      faults.push_back(etcd::Describe(member) + " was removed from the cluster");
+    } else if (member.is_learner && !known->is_learner) {
+      faults.push_back(etcd::Describe(*known) + " is still a learner there");
+    }
+  }
+  if (faults.empty()) return {};
+  return {Code::kFailedPrecondition,
+          "etcd 3.6 could fail to start or crash, because the database has a wrong member list: " +
+              Join(faults, ", "),
+          "before the upgrade to 3.6, run the newest etcd 3.5 on all members: 3.5.26 and newer "
+          "correct the list"};
+}
+
 Status CheckIsNotStale(std::uint64_t id, const Look& state, etcd::Cluster& cluster,
                        const Env& env) {
   Status checked = CheckForStaleMembers(state, id, cluster, env);

@@ -27,6 +27,9 @@ bool CrashesOnStaleMember(const std::string& version);
 // seconds. Any other failure means that it could not be checked.
 Status CheckNoStaleMembers(const Look& state, etcd::Cluster& cluster, const Env& env);
 
+// Compares the member list in a database of etcd 3.5, which 3.6 will use, with the cluster's. Pure.
+Status CheckStoredMembers(const etcd::MemberList& in_database, const etcd::MemberList& in_cluster);
+
 // Fails only if this member is known to be stale. If that cannot be checked, it prints a note.
 Status CheckIsNotStale(std::uint64_t id, const Look& state, etcd::Cluster& cluster, const Env& env);
 

@@ -214,7 +214,7 @@ warden_test(machine_test
           machine/static_pod_test.cc machine/unknown_test.cc machine/workload_etcd_test.cc
           machine/backup_disk_test.cc machine/mismatches_test.cc
           machine/etcd_end_test.cc workload/container_list_test.cc workload/containers_test.cc workload/helper_pod_test.cc
-          workload/stateful_set_test.cc
+          workload/stateful_set_test.cc machine/settings_trial_test.cc
   DEPENDS warden_workload warden_test_databases)
 
 warden_test(recovery_point_test
@@ -261,7 +261,7 @@ warden_test(recover_test
   SOURCES recover/backup_setup_test.cc recover/compare_test.cc recover/daemon_store_test.cc
           recover/decide_test.cc recover/hosts_test.cc recover/link_test.cc recover/model_test.cc
           recover/proposal_test.cc recover/salvage_test.cc recover/unknown_test.cc recover/world.cc
-          recover/file_choice_test.cc
+          recover/file_choice_test.cc recover/upgrade_check_test.cc
   DEPENDS warden_doctor warden_recover warden_test_databases)
 # The default tier plays a sample of the model's worlds, and the full tier all of them.
 warden_add_test(model.all_worlds COMMAND recover_test --gtest_filter=Model.*)

@@ -10,6 +10,7 @@
 #include "exporter/base/interruption.h"
 #include "exporter/base/key_source.h"
 #include "exporter/base/text.h"
+#include "exporter/cli/cluster/doctor_upgrade.h"
 #include "exporter/cli/command.h"
 #include "exporter/cli/flags/config_flags.h"
 #include "exporter/cli/flags/connection.h"
@@ -41,6 +42,8 @@ struct DoctorFlags {
   IdentityFlag identity;
   std::string bundle;
   std::vector<std::string> bundle_logs;
+  std::string new_etcd;
+  SshFlags ssh;
 };
 
 // What is to be looked at. The clusters point into `file`, or are `by_hand`.
@@ -130,26 +133,6 @@ void PrintChecklist(Console& console, const DoctorPart& part) {
     console.out << FormatRecoveryScreen(*part.result.recovery, {}, console);
 }
 
-// What is wrong stands out, and its remedy is below it.
-void PrintChecks(Console& console, const Findings& checks) {
-  if (console.is_screen()) {
-    console.out << FormatChecksScreen(checks, console);
-    return;
-  }
-  std::size_t width = 0;
-  for (const Finding& check : checks) width = std::max(width, check.subject.size());
-  for (const Finding& check : checks) {
-    std::string severity(SeverityName(check.severity));
-    severity.resize(std::max<std::size_t>(9, severity.size() + 1), ' ');
-    std::string subject = check.subject;
-    subject.resize(width + 2, ' ');
-    console.out << "  " << severity << subject << ToSingleLine(check.found, 2000) << "\n";
-    if (check.advice.empty() || check.severity == Severity::kOk) continue;
-    console.out << std::string(11 + width + 2, ' ') << "-> " << check.advice.Format(console.printer)
-                << "\n";
-  }
-}
-
 void PrintSnippets(Console& console, const Patient& patient, const doctor::Served& served) {
   console.out << "\nFor prometheus.yml (rules: alerts/, or /usr/share/etcd-warden/rules):\n\n";
   console.verbatim() << doctor::PrometheusSnippet(served, (*patient.file)->clusters);
@@ -165,12 +148,6 @@ std::string Summarize(const Findings& checks) {
   return Count(count(Severity::kError), "error") + ", " +
          Count(count(Severity::kWarning) + count(Severity::kUnknown), "warning") + ", " +
          Count(count(Severity::kNote), "note");
-}
-
-int ExitCodeOf(const Findings& checks) {
-  const Severity worst = WorstOf(checks);
-  if (worst == Severity::kError) return kFailed;
-  return worst >= Severity::kWarning ? kWarned : kSuccess;
 }
 
 // `show` gets the checks of each part as soon as they are made.
@@ -332,6 +309,32 @@ int RunDoctor(Console& console, const DoctorFlags& flags) {
 
 }  // namespace
 
+// What is wrong stands out, and its remedy is below it.
+void PrintChecks(Console& console, const Findings& checks) {
+  if (console.is_screen()) {
+    console.out << FormatChecksScreen(checks, console);
+    return;
+  }
+  std::size_t width = 0;
+  for (const Finding& check : checks) width = std::max(width, check.subject.size());
+  for (const Finding& check : checks) {
+    std::string severity(SeverityName(check.severity));
+    severity.resize(std::max<std::size_t>(9, severity.size() + 1), ' ');
+    std::string subject = check.subject;
+    subject.resize(width + 2, ' ');
+    console.out << "  " << severity << subject << ToSingleLine(check.found, 2000) << "\n";
+    if (check.advice.empty() || check.severity == Severity::kOk) continue;
+    console.out << std::string(11 + width + 2, ' ') << "-> " << check.advice.Format(console.printer)
+                << "\n";
+  }
+}
+
+int ExitCodeOf(const Findings& checks) {
+  const Severity worst = WorstOf(checks);
+  if (worst == Severity::kError) return kFailed;
+  return worst >= Severity::kWarning ? kWarned : kSuccess;
+}
+
 void NoteUnusedConfig(Console& console) {
   PosixFiles files;
   const std::string file = setup::FindConfigFile(files);
@@ -400,6 +403,14 @@ Run DeclareDoctor(CLI::App& app) {
       ->needs("--bundle")
       ->allow_extra_args(false)
       ->type_name("FILE");
+  CLI::Option* upgrade =
+      app.add_option("--upgrade-to", flags->new_etcd,
+                     "Only check whether the cluster would run on this newer or older etcd binary")
+          ->check(
+              [](const std::string& file) { return file.empty() ? "the file name is empty" : ""; })
+          ->excludes("--key-file", "--bundle")
+          ->type_name("FILE");
+  flags->ssh.Declare(app, upgrade);
   app.footer(
       "Tests access by starting and canceling a snapshot, and by writing and deleting a small file "
       "in\n"
@@ -407,6 +418,10 @@ Run DeclareDoctor(CLI::App& app) {
       "\n"
       "Exit codes: 0 if there are no problems, 1 for errors, 3 for warnings only.");
   return [flags, &app](Console& console) {
+    if (!flags->new_etcd.empty()) {
+      return RunUpgradeCheck(console, flags->new_etcd, flags->connection, flags->ssh,
+                             flags->format.format());
+    }
     // A private key alone is no recovery key, which the test then reports.
     const KeyFiles keys = ClassifyKeyFiles(app);
     flags->key_file = keys.signing.empty() ? keys.identity : keys.signing;

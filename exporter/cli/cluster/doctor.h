@@ -16,6 +16,8 @@ Result<Findings> CheckNewInstallation(Console& console, Format format,
                                       const std::string& listen_address,
                                       const offsite::RecoveryKit& kit, const std::stop_token& stop);
 
+void PrintChecks(Console& console, const Findings& checks);
+int ExitCodeOf(const Findings& checks);
 Json ChecksToJson(const Findings& checks, const CommandPrinter& printer = FormatInvocation);
 
 // For commands that run without a configuration: if this host has one, prints what the command

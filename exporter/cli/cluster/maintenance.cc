@@ -21,6 +21,8 @@
 #include "exporter/cli/output/confirm.h"
 #include "exporter/doctor/maintenance.h"
 #include "exporter/health/backup_sample.h"
+#include "exporter/machine/preflight.h"
+#include "exporter/machine/restart_check.h"
 #include "exporter/snapshot/source.h"
 #include "exporter/upkeep/claim.h"
 #include "exporter/upkeep/local_member.h"
@@ -58,6 +60,9 @@ class MaintenanceCommand {
     if (request.duration < Seconds(1) || request.duration > etcd::kMaintenanceMax)
       return {Code::kInvalidArgument, "--for: must be between 1s and 24h"};
     request.allows_unhealthy_members = flags_.Ignores("members");
+    request.check_restart = [this](const upkeep::Look& cluster_state, const etcd::Member& member) {
+      return CheckRestart(cluster_state, member);
+    };
     request.ensure_backup = [this](const upkeep::Look& cluster_state) {
       return EnsureBackup(cluster_state)
           .AndRemedy("to continue without a backup, add --ignore backup");
@@ -105,10 +110,36 @@ class MaintenanceCommand {
       WARDEN_ASSIGN_OR_RETURN(const etcd::Member* member, cluster_state.FindNamed(flags_.member));
       return *member;
     }
-    const auto installed = machine::FindInstalled(env_.files, machine::ThisMachine())
-                               .IgnoreError("the member is then found by its address")
-                               .value_or(std::vector<machine::InstalledEtcd>());
-    return upkeep::FindMemberOfThisHost(cluster_state, installed, env_);
+    return upkeep::FindMemberOfThisHost(cluster_state, ListInstalled(), env_);
+  }
+
+  std::vector<machine::InstalledEtcd> ListInstalled() const {
+    return machine::FindInstalled(env_.files, machine::ThisMachine())
+        .IgnoreError("the member is then found by its address, and reported as not checked")
+        .value_or(std::vector<machine::InstalledEtcd>());
+  }
+
+  Status CheckRestart(const upkeep::Look& cluster_state, const etcd::Member& member) const {
+    // A member that is down already cannot be lost by stopping it.
+    if (flags_.Ignores("restart") || !cluster_state.Diagnose().Works(member.id)) return {};
+    Status unchecked(Code::kNotFound, "its settings were not found on this host");
+    Status problems;
+    for (const machine::RestartCheck& check :
+         machine::CheckRestarts(ListInstalled(), cluster_state.members, {member.id}, env_)) {
+      if (check.member_id != member.id) continue;
+      unchecked = check.unchecked;
+      for (const machine::Mismatch& each : check.problems)
+        problems = machine::JoinErrors(problems, each.problem);
+    }
+    if (!problems.ok()) {
+      return problems.WithContext(member.name + " would not survive a restart")
+          .AndRemedy("to continue anyway, add --ignore restart");
+    }
+    if (!unchecked.ok()) {
+      env_.progress.Step("it was not checked whether " + member.name +
+                         " would survive a restart: " + unchecked.cause());
+    }
+    return {};
   }
 
   Status EnsureBackup(const upkeep::Look& cluster_state) {
@@ -264,11 +295,12 @@ Run DeclareMaintenanceStart(CLI::App& app) {
       ->type_name("DURATION")
       ->capture_default_str();
   DeclareMaintenanceFlags(app, *flags, "the cluster can spare the member");
-  DeclareIgnore(app, flags->ignored, {"backup", "members"}, "Skip this check");
+  DeclareIgnore(app, flags->ignored, {"backup", "members", "restart"}, "Skip this check");
   app.footer(
-      "Succeeds if the other members are healthy and none is in maintenance. Ensures a recent\n"
-      "backup and moves leadership away. Until the window expires, the member can be down without\n"
-      "an alert. Does not stop etcd. Run it again to extend the window.");
+      "Succeeds if the other members are healthy and none is in maintenance. On the member's\n"
+      "host, also checks that it would survive a restart. Ensures a recent backup and moves\n"
+      "leadership away. Until the window expires, the member can be down without an alert.\n"
+      "Does not stop etcd. Run it again to extend the window.");
   return [flags](Console& console) {
     return RunMaintenance(console, *flags, &MaintenanceCommand::Start);
   };

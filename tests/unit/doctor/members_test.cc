@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "tests/unit/support/has_parts.h"
 #include "tests/unit/support/view_builder.h"
 
 namespace warden::doctor {
@@ -39,18 +38,6 @@ TEST(CheckSettings, WarnsOnlyOfAnEtcdThatWouldFoundACluster) {
   ASSERT_EQ(good.size(), 2U) << "the foreign etcd is of another cluster";
   EXPECT_EQ(good[0].severity, Severity::kOk);
   EXPECT_EQ(good[1].severity, Severity::kNote);
-}
-
-TEST(CompareMembers, FindsHiddenLearnersAndRemovedMembers) {
-  const etcd::MemberList cluster = testing::MakeList(3);
-  EXPECT_TRUE(CompareMembers(cluster, cluster).empty());
-  etcd::MemberList database = cluster;
-  database[0].is_learner = true;
-  database.push_back({.id = 7, .name = "old"});
-  const std::vector<std::string> faults = CompareMembers(database, cluster);
-  ASSERT_EQ(faults.size(), 2U);
-  EXPECT_TRUE(testing::HasParts(faults[0], {"m3 (a5c40fe21b7d396)", "learner"}));
-  EXPECT_TRUE(testing::HasParts(faults[1], {"old (7)"}));
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "exporter/datadir/wal.h"
 #include "exporter/machine/down_etcd.h"
 #include "exporter/machine/outdated_end.h"
+#include "exporter/machine/restart_check.h"
 #include "tests/unit/support/certificates.h"
 #include "tests/unit/support/has_parts.h"
 #include "tests/unit/support/memory_files.h"
@@ -91,7 +92,7 @@ TEST_F(MismatchesTest, ANewSchemeIsReportedWithFileSettingAndBothValues) {
   Set(0, "initial-advertise-peer-urls", UrlOf(0));
   EXPECT_TRUE(OnlyMismatchOf(0).prevents_new_cluster);
   members_[0].works = true;
-  EXPECT_EQ(OnlyMismatchOf(0).effect, MismatchEffect::kPossible);
+  EXPECT_EQ(OnlyMismatchOf(0).effect, MismatchEffect::kAtRestart);
 }
 
 TEST_F(MismatchesTest, ForwardedStaleAndMovedUrlsAreNoOutage) {
@@ -108,7 +109,8 @@ TEST_F(MismatchesTest, ForwardedStaleAndMovedUrlsAreNoOutage) {
   SetPeerUrls(2, "http://10.0.9.3:2380");
   setups_[2].is_local_by_address = {{"10.0.0.3", false}, {"10.0.9.3", true}};
   members_[2].accepts_peers = false;
-  EXPECT_TRUE(MismatchesOf(2).empty());
+  EXPECT_EQ(OnlyMismatchOf(2).effect, MismatchEffect::kNewAddress);
+  EXPECT_TRUE(HasParts(OnlyMismatchOf(2).problem.message(), {"http://10.0.9.3:2380", UrlOf(2)}));
 }
 
 TEST_F(MismatchesTest, AMissingAddressIsAnOutageOnlyIfEtcdFailedToBindIt) {
@@ -178,6 +180,20 @@ TEST_F(MismatchesTest, APeerCertificateMustBeCurrentAndValidForClients) {
   EXPECT_TRUE(HasParts(OnlyMismatchOf(0).problem.message(), {"clientAuth"}));
   members_[0].has_peers = false;
   EXPECT_TRUE(MismatchesOf(0).empty());
+}
+
+TEST_F(MismatchesTest, TheDaemonReportsARenewedCertificateOfAWorkingMemberButNotItsExpiry) {
+  testing::CertificateAuthority ca(directory_);
+  setups_[1].uses_data_dir = true;
+  const auto find = [&] {
+    return FindRestartProblems({setups_[1]}, setups_[1].stored.members, MachineClock().Now());
+  };
+  UseAuthority(1, ca);
+  EXPECT_TRUE(find().empty());
+  UseAuthority(1, ca, {.uses = "serverAuth"});
+  EXPECT_TRUE(HasParts(find()[2].message(), {"/pki/peer.crt", "clientAuth"}));
+  UseAuthority(1, ca, {.not_after_seconds = -60});
+  EXPECT_TRUE(find().empty());
 }
 
 TEST_F(MismatchesTest, TheAllowedNamesMustCoverThePeers) {

@@ -155,7 +155,7 @@ TEST_F(HostsTest, ForceNewClusterIsFoundEvenIfTheOperatorMustChooseTheData) {
   const Proposal proposal = Recover(world_, survey).proposal;
   EXPECT_FALSE(proposal.changes());
   EXPECT_TRUE(
-      testing::HasParts(TextOf(proposal), {"FOUND  a: etcd.service has force-new-cluster"}));
+      testing::HasParts(TextOf(proposal), {"FOUND  a: ETCD_FORCE_NEW_CLUSTER in etcd.service"}));
 }
 
 TEST_F(HostsTest, TheCauseOfTheLastExitIsNotStatedAsAPresentFact) {

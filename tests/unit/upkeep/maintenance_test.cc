@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <random>
+#include <utility>
 
 #include "exporter/upkeep/local_member.h"
 #include "exporter/upkeep/member_guard.h"
@@ -35,6 +36,7 @@ struct Maintenance : ::testing::Test {
     return {.find_member = [member](const Look&) { return testing::MakeMember(member); },
             .is_preview = is_preview,
             .duration = Seconds(600),
+            .check_restart = [this](const Look&, const etcd::Member&) { return restart_result; },
             .ensure_backup = [this](const Look&) { return backup_result; },
             .announce = [this](const MaintenanceOutcome&) { on_announce(); }};
   }
@@ -58,11 +60,24 @@ struct Maintenance : ::testing::Test {
   testing::FakeUpkeep members{cluster};
   testing::FakeLock lock;
   FakeWindowStore store;
+  Status restart_result;
   Status backup_result;
   std::function<void()> on_announce = [] {};
   MemberContext context{
       .env = {.clock = clock}, .cluster = cluster, .upkeep = members, .pause = {}};
 };
+
+TEST_F(Maintenance, RefusesAMemberThatWouldNotComeBackButExtendsItsWindow) {
+  SetDown(0);
+  restart_result = Status(Code::kFailedPrecondition, "its key is empty");
+  EXPECT_TRUE(Start(2).cause().ends_with(restart_result.cause()));
+  EXPECT_FALSE(store.stored.window);
+
+  const Status problem = std::exchange(restart_result, {});
+  ASSERT_TRUE(Start(2).ok());
+  restart_result = problem;
+  EXPECT_TRUE(Start(2).ok());
+}
 
 TEST_F(Maintenance, NeverAllowsTwoMembersInMaintenance) {
   std::mt19937 random(1);

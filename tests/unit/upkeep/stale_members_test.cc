@@ -40,6 +40,16 @@ class StaleMembersTest : public ::testing::Test {
   bool is_heartbeat_pending_ = false;
 };
 
+TEST(StoredMembers, HiddenLearnersAndRemovedMembersAreFound) {
+  const etcd::MemberList cluster = testing::MakeList(3);
+  EXPECT_TRUE(CheckStoredMembers(cluster, cluster).ok());
+  etcd::MemberList database = cluster;
+  database[0].is_learner = true;
+  database.push_back({.id = 7, .name = "old"});
+  EXPECT_TRUE(testing::HasParts(CheckStoredMembers(database, cluster).message(),
+                                {"m3 (a5c40fe21b7d396)", "learner", "old (7)"}));
+}
+
 TEST_F(StaleMembersTest, NoRemovalIsSentForAMemberThatTheLeaderIgnores) {
   testing::FakeUpkeep upkeep(cluster_);
   upkeep.Change([](etcd::ClusterView& view) { view = MakeState().view; });
