@@ -1,7 +1,7 @@
 """Changes that have broken other people's clusters, each with the public report it comes from.
 
-`apply` makes the change on one stopped member. It returns the words that the output must contain
-to have named the change.
+`apply` makes the change on one member, before its restart. It returns the words that the output must
+contain to have named the change.
 """
 
 import shutil
@@ -62,13 +62,14 @@ class Host:
 @dataclass(frozen=True)
 class Change:
     apply: Callable[[Host], list[str]]
-    source: str  # below https://github.com/
+    source: str = ""  # below https://github.com/
     installers: tuple[str, ...] = ANY
     tls: tuple[bool, ...] = (False, True)
     versions: tuple[str, ...] = ("3.4", "3.7")
     exits: bool = False  # etcd is expected to exit soon after its start
     # If set, etcd stays stopped and these lines are logged. The lab's systemd enforces no limits.
     journal: tuple[str, ...] = ()
+    happens_at_start: bool = False  # `apply` needs a stopped member, and nothing precedes it
 
 
 def new_key(key: Path) -> tuple[str | Path, ...]:
@@ -221,8 +222,8 @@ def start_timeout_lowered(host: Host) -> list[str]:
 
 
 def memory_limited(host: Host) -> list[str]:
-    host.member.machine.write(DROP_IN, "[Service]\nMemoryMax=16M\n")
-    return ["MemoryMax", "16M", DROP_IN]
+    host.member.machine.write(DROP_IN, "[Service]\nMemoryMax=4M\n")  # below an idle etcd's heap
+    return ["MemoryMax", "4M", DROP_IN]
 
 
 PLAIN, TLS = (False,), (True,)
@@ -279,7 +280,13 @@ CHANGES = {
             PLAIN,
             exits=True,
         ),
-        Change(started_before_the_network, "etcd-io/etcd/issues/7655", SERVICES, journal=FAILED),
+        Change(
+            started_before_the_network,
+            "etcd-io/etcd/issues/7655",
+            SERVICES,
+            journal=FAILED,
+            happens_at_start=True,
+        ),
         Change(
             start_timeout_lowered,
             "andrewrothstein/ansible-etcd_cluster/pull/20",

@@ -1,22 +1,31 @@
-"""Makes one change on some hosts of an aged cluster, and judges the first command's output."""
+"""Makes one change on some hosts of an aged cluster, and judges the output around the restart."""
 
 import re
 import time
+from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import dataclass
 from random import Random
 
 from lab import credentials, sandbox, ssh
 from lab.cluster import Cluster, Member
+from lab.gateway import EtcdError
 from lab.installation import Installation
 from lab.installers import INSTALLERS
+from lab.machine import Result
 from lab.report import Report
 from lab.runner import Scenario
 from lab.terminal import Terminal
 from lab.waiting import LabError, wait_until
+from long.misconfigurations import hints
 from long.misconfigurations.changes import CHANGES, Change, Host
+from long.misconfigurations.harmless import HARMLESS
 
 NAMED, DATA_KEPT, NO_GUESS = "names the change", "keeps the data", "makes no guess"
+WARNED, QUIET, HINT_WORKS = "warns before the restart", "raises no false alarm", "the hint works"
+ALL_CHANGES = CHANGES | HARMLESS
+WARNING = "would not survive a restart"
+REJOIN_LIMIT = 20  # seconds; several election timeouts
 REPLACES_DATA = re.compile(r"\b(Rebuild|Replace|Restore) \w|--from\b|member replace")
 RECOVER = ("recover", "--dry-run")
 
@@ -29,7 +38,7 @@ def normalize(text: str) -> str:
 
 @dataclass(frozen=True)
 class Misconfiguration(Scenario):
-    name: str  # in CHANGES
+    name: str  # in ALL_CHANGES
     installation: Installation
     changed: tuple[int, ...]  # the positions of the members
     operator: int  # the member on whose host the command runs
@@ -50,7 +59,7 @@ class Misconfiguration(Scenario):
 
     @classmethod
     def choose(cls, name: str, seed: int) -> "Misconfiguration":
-        change, random = CHANGES[name], Random(f"{seed}/{name}")
+        change, random = ALL_CHANGES[name], Random(f"{seed}/{name}")
         installations = [
             Installation(version=version, installer=installer, tls=tls, destination="none")
             for installer in change.installers
@@ -59,7 +68,7 @@ class Misconfiguration(Scenario):
             if version in INSTALLERS[installer].versions and tls in INSTALLERS[installer].tls
         ]
         # Three consecutive seeds make each change on one, two and all hosts.
-        count = 1 + (seed + list(CHANGES).index(name)) % 3
+        count = 1 + (seed + list(ALL_CHANGES).index(name)) % 3
         changed = tuple(sorted(random.sample(range(3), count)))
         return cls(name, random.choice(installations), changed, random.randrange(3))
 
@@ -76,35 +85,95 @@ class Misconfiguration(Scenario):
         if self.installation.installer == "kubeadm":
             for member in cluster.members:
                 link_pod_log(member)
-        words = self.change(cluster, CHANGES[self.name])
+        change = ALL_CHANGES[self.name]
+        members = [cluster.members[n] for n in self.changed]
 
-        result = Terminal(cluster.members[self.operator].machine).run(*self.command)
-        output = normalize(result.out + result.err)
+        if change.happens_at_start:
+            for member in members:
+                member.kill()
+        words = [self.apply(change, member, cluster) for member in members]
+        # The kubelet restarts etcd as soon as its manifest changes, so there is no time before.
+        restarts_at_once = self.installation.installer == "kubeadm" and members[0].flags
+        if not restarts_at_once and not change.happens_at_start:
+            self.judge_warning(report, cluster, words[0])
+        restart(members, change)
+        if self.name in HARMLESS:
+            is_back = all(map(serves_reads, members))
+            report.judge("is harmless", None if is_back else "the member does not come back")
+        else:
+            self.judge_outage(report, cluster, words)
+
+    def apply(self, change: Change, member: Member, cluster: Cluster) -> list[str]:
+        words = change.apply(Host(member, cluster.installer))
+        member.configure(*self.installation.old_cluster().initial_settings(member.name))
+        return words
+
+    def judge_warning(self, report: Report, cluster: Cluster, words: list[str]) -> None:
+        member = cluster.members[self.changed[0]]
+        terminal = Terminal(member.machine)
+        doctor = terminal.run("doctor")
+        start = terminal.run("maintenance", "start", member.name, "--ignore=backup", "--dry-run")
+        output = normalize(text_of(doctor))
+        evidence = f"`doctor`: {output} `maintenance start`: {text_of(start)}"
+        if self.name in HARMLESS:
+            is_quiet = doctor.code != 1 and WARNING not in output and start.code == 0
+            report.judge(QUIET, None if is_quiet else evidence)
+            return
+        # etcd reloads a certificate at once, so its clients can fail before any restart.
+        explains = WARNING in output or all(normalize(each) in output for each in words)
+        report.judge(WARNED, None if explains and doctor.code == start.code == 1 else evidence)
+        found = hints.find_hints(text_of(doctor) + text_of(start), cluster, member)
+        # The other commands would repair the member, and are printed again after the restart.
+        judge_hints(report, [each for each in found if "etcd-warden " in each[1]])
+
+    def judge_outage(self, report: Report, cluster: Cluster, words: list[list[str]]) -> None:
+        operator, changed = cluster.members[self.operator], cluster.members[self.changed[0]]
+        result = Terminal(operator.machine).run(*self.command)
+        output = normalize(text_of(result))
         # The hosts differ in their addresses, and one of them is enough to find the change.
         missing = min(([w for w in each if normalize(w) not in output] for each in words), key=len)
         report.judge(NAMED, f"{missing} are missing from: {output}" if missing else None)
         report.judge(DATA_KEPT, output if REPLACES_DATA.search(output) else None)
         report.judge(NO_GUESS, output if "hung" in output else None)
 
-    def change(self, cluster: Cluster, change: Change) -> list[list[str]]:
-        """Returns the expected words for each changed host."""
-        members = [cluster.members[n] for n in self.changed]
-        words = []
-        for member in members:
-            member.kill()
-            words.append(change.apply(Host(member, cluster.installer)))
-            member.configure(*self.installation.old_cluster().initial_settings(member.name))
-        for member in members:
-            if change.journal:
-                log_as_systemd(member, change.journal)
-            else:
-                member.start()
-        # Whether etcd exits can depend on its version and its peers, so this wait may time out.
-        with suppress(LabError):
-            limit = 30 if change.exits else 4
-            wait_until(lambda: not any(each.pid() for each in members), limit, "etcd exits")
-        time.sleep(1)
-        return words
+        found = hints.find_hints(text_of(result), cluster, operator)
+        found |= hints.find_hints(text_of(Terminal(changed.machine).run("status")), cluster, changed)
+        judge_hints(report, found)
+
+
+def text_of(result: Result) -> str:
+    return result.out + result.err
+
+
+def judge_hints(report: Report, found: Iterable[tuple[Member, str]]) -> None:
+    for member, command in found:
+        report.results.append(f"on {member}: {command}")
+        report.judge(HINT_WORKS, hints.describe_failure(member, command))
+
+
+def restart(members: list[Member], change: Change) -> None:
+    for member in members:
+        member.kill()
+    for member in members:
+        if change.journal:
+            log_as_systemd(member, change.journal)
+        else:
+            member.start()
+    # Whether etcd exits can depend on its version and its peers, so this wait may time out.
+    with suppress(LabError):
+        limit = 30 if change.exits else 4
+        wait_until(lambda: not any(each.pid() for each in members), limit, "etcd exits")
+    time.sleep(1)
+
+
+def serves_reads(member: Member) -> bool:
+    """Whether a client gets the old keys through the member, with a linearizable read."""
+    deadline = time.monotonic() + REJOIN_LIMIT
+    while member.pid() and time.monotonic() < deadline:
+        with suppress(EtcdError):
+            return member.connect().revision() > 1
+        time.sleep(0.3)
+    return False
 
 
 def link_pod_log(member: Member) -> None:

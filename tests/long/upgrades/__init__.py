@@ -1,0 +1,1 @@
+"""Compares the verdict of `doctor --upgrade-to` with a real rolling upgrade."""
