@@ -42,7 +42,9 @@ constexpr std::string_view kIsLost =
 
 // The longer ones first where one begins as the other.
 constexpr Sign kSigns[] = {
-    {Kind::kArchive, 0, "PK\3\4"sv, "a zip archive", "unpack it with `unzip -p % >snapshot.db`"},
+    // The zip files of K3s and RKE2 have only the snapshot, but RKE adds its cluster state.
+    {Kind::kArchive, 0, "PK\3\4"sv, "a zip archive",
+     "unpack it with `unzip -p % -x '*.rkestate' >snapshot.db`"},
     {Kind::kArchive, 257, "ustar"sv, "a tar archive", "unpack it with `tar -xf %`"},
     {Kind::kArchive, 0,
      "\xfd"

@@ -9,6 +9,7 @@ import re
 import shutil
 import subprocess
 import unittest
+import zipfile
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -128,6 +129,21 @@ class Packed(FormsTest):
                 done = self.shell(f"warden snapshot {reader} {name}")
                 self.assertEqual(1, done.returncode, done.stdout)
                 self.assertIn(f"`{command} ", done.stdout + done.stderr)
+
+    def test_the_command_for_a_zip_yields_the_snapshot(self) -> None:
+        layouts = {
+            "k3s.zip": ["etcd-snapshot-server-1-1766340000"],
+            "rke.zip": ["backup/nightly", "/etc/kubernetes/nightly.rkestate"],
+        }
+        for name, (snapshot, *others) in layouts.items():
+            with zipfile.ZipFile(self.directory / name, "w", zipfile.ZIP_DEFLATED) as archive:
+                archive.write(self.snapshot, snapshot)
+                for other in others:
+                    archive.writestr(other, '{"desiredState":{}}')
+            refused = self.shell(f"warden snapshot status {name}")
+            [command] = re.findall("`(unzip[^`]*)`", refused.stdout + refused.stderr)
+            self.make(command)
+            self.assertEqual(sha256_of(self.snapshot), sha256_of(self.directory / "snapshot.db"))
 
 
 class Directories(FormsTest):

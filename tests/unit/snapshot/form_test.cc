@@ -55,7 +55,7 @@ TEST_F(FormTest, ASoundDatabaseIsExplainedByNothing) {
 TEST_F(FormTest, ArchivesAreNamedWithTheCommandThatOpensThem) {
   const std::string tar = std::string(257, 'x') + "ustar\0"s;
   for (const auto& [content, what, command] : {
-           std::tuple{"PK\3\4more"s, "zip", "unzip -p 'a b.db' >"},
+           std::tuple{"PK\3\4more"s, "zip", "unzip -p 'a b.db' -x"},
            {tar, "tar", "tar -xf 'a b.db'"},
            {"\xfd"
             "7zXZ\0more"s,
