@@ -46,6 +46,19 @@ bool LooksLikeIpv4(std::string_view host) {
   return host.find_first_not_of("0123456789.") == std::string_view::npos;
 }
 
+// etcdctl accepts an IPv4 address in brackets, as written by scripts that also handle IPv6.
+std::string UnbracketIpv4(std::string_view url) {
+  const std::size_t separator = url.find(kSeparator);
+  const std::size_t host = separator == std::string_view::npos ? 0 : separator + kSeparator.size();
+  const std::size_t close = url.find("]:", host);
+  std::string result(url);
+  if (close == std::string_view::npos || url[host] != '[') return result;
+  const std::string address(url.substr(host + 1, close - host - 1));
+  in_addr ignored{};
+  if (inet_pton(AF_INET, address.c_str(), &ignored) != 1) return result;
+  return result.replace(host, close + 1 - host, address);
+}
+
 // The address in its shortest spelling, so that two spellings of one address are one target.
 std::optional<std::string> NormalIpv6(std::string_view address) {
   if (address.find_first_not_of("0123456789abcdefABCDEF:.") != std::string_view::npos) {
@@ -151,6 +164,8 @@ std::string Format(const HostAndPort& address) {
 Result<Endpoint> ParseEndpoint(std::string_view url) {
   url = Trim(url);
   if (url.empty()) return Status(Code::kInvalidArgument, "an endpoint is empty");
+  const std::string unbracketed = UnbracketIpv4(url);
+  url = unbracketed;
   const std::size_t separator = url.find(kSeparator);
   // "https://etcd:2379/" is what a browser makes of it.
   const std::size_t host = separator == std::string_view::npos ? 0 : separator + kSeparator.size();

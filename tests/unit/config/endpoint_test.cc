@@ -41,6 +41,16 @@ TEST(Endpoint, ReadsWhatAnOperatorWrites) {
   }
 }
 
+TEST(Endpoint, AcceptsAnIpv4AddressInBracketsAsEtcdctlDoes) {
+  for (const std::string scheme : {"", "https://"}) {
+    const Result<Endpoint> endpoint = ParseEndpoint(scheme + "[10.0.0.1]:2379");
+    ASSERT_TRUE(endpoint.ok()) << endpoint.status().message();
+    EXPECT_EQ(*endpoint, *ParseEndpoint(scheme + "10.0.0.1:2379"));
+  }
+  for (const char* url : {"[10.0.1]:2379", "[etcd]:2379", "[]:2379", "]:2379"})
+    EXPECT_FALSE(ParseEndpoint(url).ok()) << url;
+}
+
 TEST(Endpoint, PassesOverASlashAtTheEndAndBlanksAround) {
   for (const char* url : {"https://a:2379/", " https://a:2379", "https://a:2379/ "}) {
     const Result<Endpoint> endpoint = ParseEndpoint(url);
