@@ -106,7 +106,8 @@ Finding JudgeUncovered(const etcd::Member& member, bool is_reached, const Cluste
     return check;
   }
   const std::string urls = Join(etcd::ReachableClientUrls(member), ", ");
-  if (is_reached && facts.config.discover) {
+  // Only a configured cluster has a name. Without a configuration, nothing is monitored anyway.
+  if (is_reached && (facts.config.discover || facts.config.name.empty())) {
     check.severity = Severity::kOk;
     check.found = "discovered at " + urls;
     return check;

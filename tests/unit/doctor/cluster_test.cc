@@ -108,6 +108,14 @@ TEST_F(ClusterCheck, NamesMembersThatNoEndpointReaches) {
   EXPECT_EQ(CheckCoverage(Facts()).front().severity, Severity::kError);
 }
 
+TEST_F(ClusterCheck, DoesNotCriticizeTheEndpointsWithoutAConfiguration) {
+  config_.name.clear();
+  FindAsDiscovered(2);
+  EXPECT_EQ(WorstOf(CheckCoverage(Facts())), Severity::kOk);
+  FailStatus(view_.endpoints[2]);
+  EXPECT_EQ(WorstOf(CheckCoverage(Facts())), Severity::kError);
+}
+
 TEST_F(ClusterCheck, ASharedAddressCoversOnlyTheMemberThatResponds) {
   etcd::MemberList list = MakeList(3);
   view_.endpoints[0].endpoint.url = "https://etcd.example:2379";
