@@ -90,10 +90,17 @@ class Maker {
     if (lowest.empty()) return {};
     const Result<datadir::Target> least = datadir::ParseTarget(lowest);
     if (!least.ok() || plan_.target < *least) {
-      return CannotPlan("a snapshot from etcd " + lowest + " cannot be started with etcd " +
-                        plan_.etcd_version + ": run etcd " + lowest +
-                        ", restore a backup from before the upgrade, or restore with " + lowest +
-                        " and then downgrade one minor version as etcd's guide says (from 3.6 on)");
+      return CannotPlan(
+          "a snapshot from etcd " + lowest + " cannot be started with etcd " + plan_.etcd_version +
+              ": run etcd " + lowest +
+              ", restore a backup from before the upgrade, or restore with " + lowest +
+              " and then downgrade one minor version as etcd's guide says (from 3.6 on)",
+          Remedy("to copy only the keys, without their leases and revisions, start an empty "
+                 "cluster and run ",
+                 {.command = "keys restore",
+                  .arguments = {"--all", "--from", facts_.file, "--leases", "drop",
+                                "--into-another-cluster", "--endpoints", "URL"},
+                  .runs_elsewhere = true}));
     }
     if (plan_.target > *least) {
       Note("version", "the snapshot is from etcd " + lowest + " and will be started with " +

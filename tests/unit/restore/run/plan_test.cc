@@ -162,7 +162,9 @@ TEST_F(PlanTest, RefusesAnEtcdThatIsTooOld) {
         << what << ": " << plan.status().message();
     if (!plan.ok()) {
       EXPECT_EQ(plan.status().code(), Code::kFailedPrecondition) << what;
-      EXPECT_TRUE(testing::HasParts(plan.status().message(), {cluster.substr(0, 3), asked}));
+      EXPECT_TRUE(
+          testing::HasParts(plan.status().message(),
+                            {cluster.substr(0, 3), asked, "keys restore --all", "--leases drop"}));
     }
   }
 }
