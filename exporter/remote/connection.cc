@@ -48,18 +48,46 @@ constexpr const char* kRunOrCopy =
 // Retrying such a host with another account would only repeat the wait.
 constexpr ErrorReason kHostUnreachable{"host_unreachable"};
 
+// Behind the node tools' launcher, the binary needs the loader and the libraries next to it, and a
+// reinstalled node has none of them. So they are appended to a script that unpacks and runs them.
+Result<std::string> BundleWithLibraries(Files& files, const Files::Path& loader) {
+  const Files::Path lib = loader.parent_path();
+  WARDEN_ASSIGN_OR_RETURN(const std::string maps, files.ReadAll("/proc/self/maps", 1 << 22));
+  WARDEN_ASSIGN_OR_RETURN(const auto entries, files.ListNames(lib));
+  std::string commands;
+  std::string payload;
+  for (const DirectoryEntry& entry : entries) {
+    // The directory also has rclone and age, which an agent does not need.
+    if (maps.find((lib / entry.name).string() + "\n") == std::string::npos) continue;
+    WARDEN_ASSIGN_OR_RETURN(const std::string bytes,
+                            files.ReadAll(lib / entry.name, kBinaryBytesMax));
+    commands +=
+        fmt::format("unpack {} {} {}\n", payload.size(), bytes.size(), ShellWord(entry.name));
+    payload += bytes;
+  }
+  return fmt::format(R"sh(#!/bin/sh -e
+[ ! -x {0} ] || exec {0} "$@"
+lib=$0.lib; mkdir -p "$lib"
+unpack() {{ tail -c $(({3} - $1)) "$0" 2>/dev/null | head -c "$2" >"$lib/$3"; }}
+{1}chmod 700 "$lib"/*
+exec "$lib"/{2} --library-path "$lib" "$lib/etcd-warden" "$@"
+)sh",
+                     ShellWord((lib.parent_path() / "bin" / "etcd-warden").string()), commands,
+                     ShellWord(loader.filename().string()), payload.size()) +
+         payload;
+}
+
 }  // namespace
 
 Result<OwnBinary> OwnBinary::Read(Files& files) {
   constexpr const char* kOwnFile = "/proc/self/exe";
-  // Behind a launcher, that link leads to the dynamic loader. The launcher also works on the other
-  // nodes, because the chart installs the same files there.
-  Files::Path path = GetVariable(kLauncherVariable);
-  WARDEN_ASSIGN_OR_RETURN(std::string bytes,
-                          files.ReadAll(path.empty() ? kOwnFile : path, kBinaryBytesMax));
-  if (path.empty()) {
-    WARDEN_ASSIGN_OR_RETURN(path, files.ReadLink(kOwnFile));
-  }
+  WARDEN_ASSIGN_OR_RETURN(const Files::Path running, files.ReadLink(kOwnFile));
+  // Behind a launcher, that link leads to the dynamic loader.
+  const Files::Path launcher = GetVariable(kLauncherVariable);
+  const Files::Path& path = launcher.empty() ? running : launcher;
+  WARDEN_ASSIGN_OR_RETURN(std::string bytes, launcher.empty()
+                                                 ? files.ReadAll(kOwnFile, kBinaryBytesMax)
+                                                 : BundleWithLibraries(files, running));
   Sha256 digest;
   digest.Add(bytes);
   return OwnBinary{path.string(), std::move(bytes), FormatHex(digest.Digest())};

@@ -3,6 +3,7 @@
 
 import os
 import shutil
+import socket
 import subprocess
 import tempfile
 import threading
@@ -95,6 +96,30 @@ class NodeTools(unittest.TestCase):
         self.assertEqual(2, done.returncode, done.stderr)
         self.assertIn("--destination s3://bucket/prod --key-file", done.stderr)
         self.assertNotIn("kubectl", done.stderr)
+
+    def test_recover_sends_a_program_that_runs_without_the_node_tools(self) -> None:
+        self.assertEqual(0, self.install().returncode)
+        sent = self.directory / "sent"
+        ssh = self.directory / "ssh"
+        # The last arguments are the program's digest and size, and its command.
+        ssh.write_text(
+            "#!/bin/sh\nshift $(($# - 2)); echo '@etcd-warden {\"needs_program\":true}'\n"
+            f'head -c "$1" >{sent}\n'
+        )
+        ssh.chmod(0o755)
+        closed = self.enterContext(socket.socket())
+        closed.bind(("127.0.0.1", 0))
+        url = f"http://127.0.0.1:{closed.getsockname()[1]}"
+        path = {"PATH": f"{self.directory}:/usr/bin:/bin"}
+        flags = (f"--endpoints={url}", "--host=m1=new-node")
+        done = self.run_with(path, self.node / "recover", "--dry-run", *flags)
+        self.assertTrue(sent.exists(), done.stderr)
+
+        shutil.rmtree(self.node)
+        sent.chmod(0o700)
+        done = self.run_with(path, sent, "version")
+        self.assertEqual((0, ""), (done.returncode, done.stderr))
+        self.assertEqual(self.run_with({}, BINARY, "version").stdout, done.stdout)
 
     def test_a_restart_writes_nothing_and_an_upgrade_removes_only_the_old_tools(self) -> None:
         self.assertEqual(0, self.install().returncode)
