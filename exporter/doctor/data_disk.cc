@@ -9,6 +9,7 @@
 #include "exporter/base/host.h"
 #include "exporter/base/text.h"
 #include "exporter/datadir/wal.h"
+#include "exporter/machine/disk_use.h"
 #include "exporter/machine/preflight.h"
 
 namespace warden::doctor {
@@ -35,8 +36,8 @@ Findings CheckDataDisks(Files& files, const std::vector<machine::InstalledEtcd>&
              .subject = subject,
              .found = fmt::format("the disk is {}full: {} free in {}", *free > 0 ? "almost " : "",
                                   FormatBytes(*free), directory.string()),
-             .advice = "etcd exits when a write fails; enlarge the disk or delete other files, but "
-                       "none in the member directory"});
+             .advice = Remedy("etcd exits when a write fails: ")
+                           .Then(machine::AdviseOnFullDisk(files, directory, directories))});
       }
     }
   }

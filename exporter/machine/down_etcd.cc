@@ -6,6 +6,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/datadir/data_directory.h"
+#include "exporter/machine/disk_use.h"
 #include "exporter/machine/mismatches.h"
 #include "exporter/machine/preflight.h"
 
@@ -69,6 +70,7 @@ DownEtcd InspectDownEtcd(Files& files, const InstalledEtcd& etcd) {
   const Result<std::uint64_t> free = files.FreeBytes(directory);
   if (free.ok() && *free < kBytesNeededToStart)
     down.state = fmt::format("only {} free in {}", FormatBytes(*free), directory.string());
+  if (!down.state.empty()) down.disk_advice = AdviseOnFullDisk(files, directory, {etcd.data_dir});
   return down;
 }
 
@@ -103,6 +105,8 @@ std::optional<DownExplanation> ExplainDownEtcd(const DownEtcd& etcd, const mvcc:
                                 etcd.log.command);
     finding.advice = Remedy();
   }
+  if (!etcd.disk_advice.empty() && mismatch.ok() && (!end || cause == EndCause::kDiskFull))
+    finding.advice = etcd.disk_advice.Then({". Once there is space, run ", {"recover"}});
   return DownExplanation{finding, end};
 }
 

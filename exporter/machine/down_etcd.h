@@ -21,6 +21,7 @@ struct DownEtcd {
   EtcdLog log = {};
   std::optional<EtcdSetup> setup = {};  // only for a service or static pod of this host
   WallTime inspected = {};
+  Remedy disk_advice = {};  // set if the disk is too full for etcd to start
 };
 
 std::vector<std::string> ClientUrlsOf(const InstalledEtcd& etcd);

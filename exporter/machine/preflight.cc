@@ -7,6 +7,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/version.h"
 #include "exporter/datadir/target.h"
+#include "exporter/machine/disk_use.h"
 #include "exporter/machine/kubeadm_checks.h"
 #include "exporter/machine/peer_checks.h"
 
@@ -142,7 +143,7 @@ Result<std::string> CheckRoom(Files& files, const Files::Path& directory, std::u
                   "there is not enough free space in " + directory.string() + ": " +
                       FormatBytes(needed) + " are needed next to the old data, but only " +
                       FormatBytes(free) + " are free",
-                  "delete or move other files");
+                  AdviseOnFullDisk(files, directory));
   }
   return FormatBytes(free) + " are free in " + directory.string() + ", " + FormatBytes(needed) +
          " are needed";
