@@ -83,6 +83,26 @@ Result<DeletionTimes> FindDeletionTimes(ChangeLog& log, const kubernetes::Select
   return found;
 }
 
+// Without timestamps, only a large number of revisions between two deletions separates them. In a
+// quiet cluster, one incident can therefore span weeks. Returns nothing for a single request.
+std::string DescribeJoinedRequests(const std::vector<Deletion>& deletions) {
+  std::map<std::int64_t, std::size_t> keys_by_revision;
+  for (const Deletion& each : deletions) ++keys_by_revision[each.revision];
+  if (keys_by_revision.size() < 2) return "";
+  constexpr std::size_t kListedMax = 5;
+  std::vector<std::string> listed;
+  for (const auto& [revision, count] : keys_by_revision) {
+    if (listed.size() == kListedMax) listed.erase(listed.begin() + 2);
+    listed.push_back(fmt::format("{} ({})", revision, Count(count, "key")));
+  }
+  if (keys_by_revision.size() > kListedMax) listed[2] = "...";
+  return fmt::format(
+      "warning: a snapshot has no timestamps, so the incident joins {} deletions that may be "
+      "unrelated, at revisions {}. To leave out those up to a revision, select the keys and use "
+      "--at-revision",
+      keys_by_revision.size(), Join(listed, ", "));
+}
+
 // An encrypted value can have a deletionTimestamp that cannot be seen, so such a key gets the value
 // from before the incident, or its first value.
 Result<DeletedKeys> ReadLastValues(ChangeLog& log, const DeletionIncident& incident,
@@ -116,6 +136,8 @@ Result<DeletedKeys> ReadLastValues(ChangeLog& log, const DeletionIncident& incid
   const KeyTest is_deleted = [&](std::string_view key) { return first.contains(key); };
   WARDEN_RETURN_IF_ERROR(
       VisitChanges(log, {incident.first_revision, incident.last_revision}, is_deleted, take));
+  const std::string joined = found.began ? "" : DescribeJoinedRequests(deletions);
+  if (!joined.empty()) found.notes.push_back(joined);
   return found;
 }
 
@@ -277,7 +299,7 @@ Result<DeletedKeys> ChooseIncident(ChangeLog& log, const kubernetes::Selector& s
                   "no deletion of these keys is known; events, keys with leases and finished pods "
                   "do not count",
                   "for a key that was overwritten, use --before-change. For any earlier state, use "
-                  "--at-time or --from; `keys history` lists the changes");
+                  "--at-revision or --from; `keys history` lists the changes");
   }
   const DeletionIncident newest = *std::ranges::max_element(
       found.incidents.all, {},
