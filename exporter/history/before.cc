@@ -39,7 +39,7 @@ Result<StateBefore> FindEvent(ChangeLog& log, recovery_point::Request request,
       return Status(Code::kFailedPrecondition,
                     "the last change to " + mvcc::PrintableKey(change.key) +
                         " was itself a revert to an earlier value",
-                    "to reverse this, use `--from latest --at-revision " +
+                    "to reverse this, use `--from " + request.source + " --at-revision " +
                         std::to_string(change.revision - 1) +
                         " --changed`. `keys history` lists the earlier revisions");
     }
@@ -82,10 +82,12 @@ std::string DescribeUnknownChanges(const ChangeLog& log, std::int64_t since,
   return "";
 }
 
-std::string AdviseOnUnknownChanges(const ChangeLog& log, const EventSearch& search) {
+Remedy AdviseOnUnknownChanges(const ChangeLog& log, const EventSearch& search) {
   if (!log.is_archive()) {
-    return "to use the last one in a backup, add --from ID. To restore a backup's values, pass "
-           "only --from ID";
+    return {"if etcd has not compacted it yet, run ",
+            {"snapshot save", {"now.db"}},
+            " immediately, and add --from now.db. To use the last one in a backup, add --from ID. "
+            "To restore a backup's values, pass only --from ID"};
   }
   return std::string(log.LastRevision() < search.live_revision ? "start the daemon, or " : "") +
          (search.is_for_change ? "use --from latest with --at-time and --changed"

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <iterator>
+#include <limits>
 #include <set>
 #include <utility>
 
@@ -83,6 +84,23 @@ std::string DescribeNewerValues(const RestoreSource& source, const RestoreOption
          before + ", or --at-time with the time before the accident";
 }
 
+// A snapshot that was saved just after an accident lacks the keys, but still has their history.
+std::string DescribeDeletionsIn(const RestoreSource& source, const Selection& selection,
+                                const std::stop_token& stop) {
+  const bool is_whole_snapshot = source.revision == std::numeric_limits<std::int64_t>::max();
+  if (!is_whole_snapshot || source.file == "latest") return "";
+  const std::int64_t compacted = source.keys.contents().compaction().revision;
+  bool has_deletion = false;
+  const auto search = [&](const mvcc::Entry& entry) {
+    has_deletion = entry.record.is_tombstone && selection.Contains(entry.record.key);
+    return !has_deletion;
+  };
+  source.keys.ForEachFrom(compacted + 1, search, stop).IgnoreError("the plan has read the file");
+  return has_deletion ? "such keys were deleted before the snapshot was taken; to restore them "
+                        "from its history, add --before-deletion"
+                      : "";
+}
+
 Remedy AdviseListing(const RestoreSource& source) {
   return {"", {"snapshot keys", {source.file}}, " lists the keys that it has"};
 }
@@ -158,12 +176,14 @@ Status KeyRestorer::Plan(const RestoreSource& source) {
   report_ = {
       std::move(planned), options_.with_changed, !options_.is_preview, source.incident, "", {}};
   if (related > 0) report_.remarks.push_back("--with-related added " + Count(related, "key"));
-  const std::string newer = DescribeNewerValues(source, options_, report_.plan.differences);
-  if (!newer.empty()) report_.remarks.insert(report_.remarks.begin(), newer);
+  std::string advice = DescribeNewerValues(source, options_, report_.plan.differences);
+  if (advice.empty() && report_.plan.differences.empty())
+    advice = DescribeDeletionsIn(source, options_.selection, context_.env.stop);
+  if (!advice.empty()) report_.remarks.insert(report_.remarks.begin(), advice);
   if (report_.comparison.total.all() == 0) {
     return Status(Code::kNotFound, source.name + " has none of these keys at this revision",
                   AdviseListing(source))
-        .AndRemedy(newer);
+        .AndRemedy(advice);
   }
   WARDEN_RETURN_IF_ERROR(CheckCluster(source));
   return CheckReadability(context);

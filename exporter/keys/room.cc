@@ -26,7 +26,8 @@ std::uint64_t SpaceFor(const std::vector<Difference>& differences) {
 
 Room FindRoom(const etcd::ClusterView& view, std::optional<std::uint64_t> configured_quota,
               const std::vector<Difference>& differences) {
-  const Invocation defragment{"defragment", {"--compact-after", "5m"}};
+  // During the alarm, a long wait for watchers only prolongs the outage.
+  const Invocation defragment{"defragment", {"--compact-after", IsFull(view) ? "5s" : "5m"}};
   if (IsFull(view)) {
     return {Status(Code::kResourceExhausted,
                    "the NOSPACE alarm is active, so etcd is rejecting writes",

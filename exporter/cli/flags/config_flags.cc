@@ -1,5 +1,9 @@
 #include "exporter/cli/flags/config_flags.h"
 
+#include <algorithm>
+
+#include "exporter/base/deployment.h"
+#include "exporter/base/environment.h"
 #include "exporter/cli/output/output.h"
 
 namespace warden::cli {
@@ -30,6 +34,18 @@ void ConfigFlags::Declare(CLI::App& app) {
   DeclareConfigFile(app, file_);
   app.add_option("--cluster", cluster_, "Cluster name; required if several clusters have backups")
       ->type_name("NAME");
+}
+
+bool ConfigFlags::LacksBackups() const {
+  if (has_place()) return false;
+  PosixFiles files;
+  const std::string file = file_.empty() ? setup::FindConfigFile(files) : file_;
+  // On a node with the chart's tools, the pod has the configuration.
+  if (file.empty()) return GetVariable(kCommandVariable).empty();
+  const Result<config::ValidConfig> config = config::Load(file);
+  return config.ok() && std::ranges::none_of((*config)->clusters, [&](const auto& each) {
+           return each.backup && (cluster_.empty() || each.name == cluster_);
+         });
 }
 
 Result<config::ValidConfig> ConfigFlags::Load(Console& console) const {

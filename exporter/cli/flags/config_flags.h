@@ -41,6 +41,9 @@ class ConfigFlags {
   }
   // Whether --destination replaces the configuration.
   bool has_place() const { return destination_ != nullptr && destination_->given(); }
+  // Whether it is certain that the cluster has no backups: there is no configuration, or it has no
+  // backup section.
+  bool LacksBackups() const;
   // Forwards to DestinationFlags::KeepSnapshots. Call it after Declare.
   void KeepSnapshots() const { destination_->KeepSnapshots(); }
   // Returns the errors of ChooseConfigFile and config::Load. Prints the chosen file only once.

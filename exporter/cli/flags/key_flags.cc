@@ -125,23 +125,37 @@ void HistorySourceFlags::Declare(CLI::App& app) {
       ->type_name("SNAPSHOT|BACKUP-ID")
       ->capture_default_str();
   DeclareDestination(app, destination_, unproven_);
-  key_file_ = app.get_option("--key-file");
   identity_.Declare(app);
+  connection_.Declare(app, "10s", {.limits_requests = true});
+  app_ = &app;
 }
 
 std::vector<std::string> HistorySourceFlags::Arguments() const {
   std::vector<std::string> words;
   if (from_ != "latest") words = {"--from", from_};
   if (!destination_.empty()) words.insert(words.end(), {"--destination", destination_});
-  for (const std::string& file : key_file_->results())
+  for (const std::string& file : app_->get_option("--key-file")->results())
     words.insert(words.end(), {"--key-file", file});
   if (unproven_) words.emplace_back("--unproven");
   return words;
 }
 
-Result<std::unique_ptr<HistorySource>> HistorySourceFlags::Open(Console& console,
-                                                                const ConfigFlags& config) const {
+Result<std::unique_ptr<HistorySource>> HistorySourceFlags::Open(Console& console) const {
   auto source = std::make_unique<HistorySource>(console);
+  const ConfigFlags config = connection_.config();
+  // As in `keys restore`, --endpoints replaces the default configuration.
+  const bool has_endpoints =
+      !config.is_used() &&
+      std::ranges::count(app_->parse_order(), app_->get_option("--endpoints")) > 0;
+  if (app_->count("--from") == 0 && destination_.empty() &&
+      (has_endpoints || config.LacksBackups())) {
+    WARDEN_ASSIGN_OR_RETURN(const ConnectionFlags::Target target,
+                            connection_.Resolve(source->command.clock(), console));
+    WARDEN_ASSIGN_OR_RETURN(source->live,
+                            history::LiveSnapshot::Take(target.options, source->env()));
+    source->request = {.source = source->live->path(), .is_plain_file = true};
+    return source;
+  }
   source->request = {.source = from_,
                      .destination = destination_,
                      .fetch = identity_.ForFetch(unproven_),

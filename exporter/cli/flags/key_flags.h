@@ -7,8 +7,10 @@
 #include <vector>
 
 #include "exporter/base/interruption.h"
+#include "exporter/cli/flags/connection.h"
 #include "exporter/cli/flags/source_flags.h"
 #include "exporter/history/change_log.h"
+#include "exporter/history/live_snapshot.h"
 #include "exporter/history/values.h"
 #include "exporter/kubernetes/selector.h"
 
@@ -77,24 +79,28 @@ struct HistorySource {
   const Interruption interruption;
   CommandEnv command;
   std::optional<config::ValidConfig> config;
+  std::unique_ptr<history::LiveSnapshot> live;  // null unless `request` reads it
   recovery_point::Request request;
 };
 
-// The flags --from, --destination, --unproven and --key-file.
+// The flags --from, --destination, --unproven and --key-file, and those that select the cluster.
 class HistorySourceFlags {
  public:
   void Declare(CLI::App& app);
   // The flags that make a suggested command read the same source.
   std::vector<std::string> Arguments() const;
-  // Loads the configuration, unless --from names a file.
-  Result<std::unique_ptr<HistorySource>> Open(Console& console, const ConfigFlags& config) const;
+  const ConnectionFlags& connection() const { return connection_; }
+  // Loads the configuration, unless --from names a file. Without --from and without backups, takes
+  // a snapshot of the live cluster.
+  Result<std::unique_ptr<HistorySource>> Open(Console& console) const;
 
  private:
+  ConnectionFlags connection_;
   std::string from_ = "latest";
   std::string destination_;
   bool unproven_ = false;
   IdentityFlag identity_;
-  const CLI::Option* key_file_ = nullptr;
+  const CLI::App* app_ = nullptr;
 };
 
 }  // namespace warden::cli

@@ -15,7 +15,6 @@ struct KeysDiffFlags {
   bool patch = false;
   ShowFlags show;
   HistorySourceFlags past;
-  ConfigFlags config;
   FormatFlag format;
 };
 
@@ -76,7 +75,7 @@ Status RunKeysDiff(Console& console, const KeysDiffFlags& flags) {
   }
   WARDEN_ASSIGN_OR_RETURN(kubernetes::Selector selector, flags.selector.Read());
   WARDEN_ASSIGN_OR_RETURN(const history::ShowOptions options, flags.show.Read());
-  WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, flags.config));
+  WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console));
   const Env env = source->env();
   recovery_point::Request request = source->request;
   request.target = flags.period.since;
@@ -112,7 +111,6 @@ Run DeclareKeysDiff(CLI::App& app) {
   app.add_flag("--patch", flags->patch, "Print unified diffs even if several keys are selected");
   flags->show.Declare(app);
   flags->past.Declare(app);
-  flags->config.Declare(app);
   flags->format.Declare(app, kTextFormats);
   app.footer(
       "Prints a unified diff for a single key, or a list of changes for several. Works\n"

@@ -22,9 +22,20 @@ struct KeysHistoryFlags {
   bool deleted = false;
   EncryptionFlag encryption;
   HistorySourceFlags past;
-  ConfigFlags config;
   FormatFlag format;
 };
+
+// The flags that make a suggested command read the same history.
+using SourceArguments = std::vector<std::string>;
+
+// If there is something to restore, a live snapshot is kept, because a compaction can discard the
+// history before the user runs the suggested command.
+SourceArguments PrepareSuggestions(const KeysHistoryFlags& flags, HistorySource& source,
+                                   bool has_results) {
+  if (source.live && has_results && source.live->KeepIfFew())
+    return {"--from", source.live->path()};
+  return flags.past.Arguments();
+}
 
 std::string DescribeFields(const history::Event& event) {
   constexpr std::size_t kFieldsShown = 3;
@@ -45,11 +56,11 @@ bool WritesVersion(const history::Event& event) {
 }
 
 // Returns nothing for a key that cannot be passed as an argument.
-std::string FormatRestoreCommand(const Console& console, const KeysHistoryFlags& flags,
+std::string FormatRestoreCommand(const Console& console, const SourceArguments& source,
                                  const std::string& key, std::int64_t revision) {
   if (mvcc::PrintableKey(key) != key || key.starts_with('-')) return "";
   Invocation restore{"keys restore", {key, "--at-revision", std::to_string(revision), "--changed"}};
-  for (const std::string& word : flags.past.Arguments()) restore.arguments.push_back(word);
+  for (const std::string& word : source) restore.arguments.push_back(word);
   return console.printer(restore);
 }
 
@@ -71,16 +82,16 @@ std::int64_t FindPreviousVersion(const std::vector<history::Event>& events) {
   return previous;
 }
 
-void SuggestRestore(Console& console, const KeysHistoryFlags& flags,
+void SuggestRestore(Console& console, const KeysHistoryFlags& flags, const SourceArguments& source,
                     const std::vector<history::Event>& events) {
   if (events.empty() || flags.format.format() == Format::kJson) return;
   const std::string& key = events.back().key;
   const std::int64_t revision = FindPreviousVersion(events);
-  const std::string command = FormatRestoreCommand(console, flags, key, revision);
+  const std::string command = FormatRestoreCommand(console, source, key, revision);
   if (command.empty()) return;
   if (console.is_screen()) {
     Invocation show{"keys show", {key, "--at-revision", std::to_string(revision)}};
-    for (const std::string& word : flags.past.Arguments()) show.arguments.push_back(word);
+    for (const std::string& word : source) show.arguments.push_back(word);
     console.out << "\nTo see a version or preview restoring it, pass its revision:\n  "
                 << console.printer(show) << "\n  " << command << "\n";
   } else {
@@ -90,8 +101,8 @@ void SuggestRestore(Console& console, const KeysHistoryFlags& flags,
 }
 
 // Revisions repeat after a cluster restore, so an earlier timeline gets no commands.
-void PrintEvents(Console& console, const KeysHistoryFlags& flags, const history::Events& found,
-                 bool is_latest_timeline) {
+void PrintEvents(Console& console, const KeysHistoryFlags& flags, const SourceArguments& source,
+                 const history::Events& found, bool is_latest_timeline) {
   const Format format = flags.format.format();
   std::vector<Row> rows;
   Json json = Json::array();
@@ -105,7 +116,7 @@ void PrintEvents(Console& console, const KeysHistoryFlags& flags, const history:
                     DescribeFields(each), each.manager});
     const bool has_command = format == Format::kJson && is_latest_timeline && WritesVersion(each);
     const std::string command =
-        has_command ? FormatRestoreCommand(console, flags, each.key, each.revision) : "";
+        has_command ? FormatRestoreCommand(console, source, each.key, each.revision) : "";
     json.push_back({{"time", TimeOrNull(at)},
                     {"time_is_late", each.is_late},
                     {"revision", each.revision},
@@ -123,7 +134,7 @@ void PrintEvents(Console& console, const KeysHistoryFlags& flags, const history:
       rows, json);
   if (found.may_have_more) Note(console, "there may be earlier changes; raise --limit to see them");
   if (found.events.empty()) Note(console, "no changes to these keys found in this period");
-  if (is_latest_timeline) SuggestRestore(console, flags, found.events);
+  if (is_latest_timeline) SuggestRestore(console, flags, source, found.events);
 }
 
 // Whether every deleted object exists again. Objects that controllers recreated can lack data, so
@@ -158,8 +169,8 @@ Json IncidentToJson(const deletions::DeletionIncident& incident, bool has_times,
 }
 
 // The table lists the most severe incidents first, and JSON lists them chronologically.
-void PrintIncidents(Console& console, const KeysHistoryFlags& flags, bool has_selection,
-                    history::Incidents incidents) {
+void PrintIncidents(Console& console, const KeysHistoryFlags& flags, const SourceArguments& source,
+                    bool has_selection, history::Incidents incidents) {
   const Format format = flags.format.format();
   std::vector<deletions::DeletionIncident>& all = incidents.all;
   deletions::SortByWeight(all);
@@ -174,7 +185,7 @@ void PrintIncidents(Console& console, const KeysHistoryFlags& flags, bool has_se
   }
   const auto restore_command = [&](const deletions::DeletionIncident& incident) {
     Invocation restore = incident.RestoreCommand();
-    for (const std::string& word : flags.past.Arguments()) restore.arguments.push_back(word);
+    for (const std::string& word : source) restore.arguments.push_back(word);
     return console.printer(restore);
   };
   std::vector<Row> rows;
@@ -206,7 +217,7 @@ void PrintIncidents(Console& console, const KeysHistoryFlags& flags, bool has_se
 Status RunKeysHistory(Console& console, const KeysHistoryFlags& flags) {
   WARDEN_ASSIGN_OR_RETURN(kubernetes::Selector selector, flags.selector.Read());
   WARDEN_ASSIGN_OR_RETURN(const kubernetes::EncryptionKeys encryption, flags.encryption.Read());
-  WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, flags.config));
+  WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console));
   WARDEN_ASSIGN_OR_RETURN(const auto log,
                           history::OpenChangeLog(source->request, flags.period, source->env()));
   WARDEN_RETURN_IF_ERROR(history::DefineTypes(*log, encryption, selector));
@@ -214,11 +225,13 @@ Status RunKeysHistory(Console& console, const KeysHistoryFlags& flags) {
   if (flags.deleted) {
     WARDEN_ASSIGN_OR_RETURN(history::Incidents incidents,
                             history::ListIncidents(*log, selector, encryption));
-    PrintIncidents(console, flags, !selector.empty(), std::move(incidents));
+    const SourceArguments arguments = PrepareSuggestions(flags, *source, !incidents.all.empty());
+    PrintIncidents(console, flags, arguments, !selector.empty(), std::move(incidents));
   } else {
     WARDEN_ASSIGN_OR_RETURN(const history::Events events,
                             history::ListEvents(*log, selector, encryption, flags.limit));
-    PrintEvents(console, flags, events, log->is_latest_timeline());
+    const SourceArguments arguments = PrepareSuggestions(flags, *source, !events.events.empty());
+    PrintEvents(console, flags, arguments, events, log->is_latest_timeline());
     for (const history::Event& each : events.events) names.See(each.key);
   }
   Status name_check = history::CheckNames(*log, std::move(names));
@@ -239,11 +252,13 @@ Run DeclareKeysHistory(CLI::App& app) {
                "Maximum number of changes (most recent) or incidents (most severe) to show");
   flags->encryption.Declare(app);
   flags->past.Declare(app);
-  flags->config.Declare(app);
   flags->format.Declare(app);
   app.footer(
       "Reads the archive, so it works without a running cluster. Lists all keys unless you\n"
-      "select some, and never prints values. Exits with 1 if part of the archive is corrupt.");
+      "select some, and never prints values. Exits with 1 if part of the archive is corrupt.\n"
+      "\n"
+      "Without backups, it reads the live cluster's history since its last compaction, and keeps\n"
+      "that snapshot for `keys restore`.");
   return [flags](Console& console) { return ExitCode(console, RunKeysHistory(console, *flags)); };
 }
 

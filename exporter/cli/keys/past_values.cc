@@ -29,7 +29,6 @@ void PastValueFlags::Declare(CLI::App& app, const std::string& action) {
   moment.Declare(app, action);
   before.Declare(app, action);
   past.Declare(app);
-  config.Declare(app);
 }
 
 Result<PastValues> ReadPastValues(Console& console, const PastValueFlags& flags,
@@ -39,7 +38,7 @@ Result<PastValues> ReadPastValues(Console& console, const PastValueFlags& flags,
     return Status(Code::kInvalidArgument, "no keys are selected",
                   "specify keys, or add --prefix or --namespace");
   }
-  WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, flags.config));
+  WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console));
   const Env env = source->env();
   history::StateBefore before{source->request};
   before.request.target = flags.moment.target();

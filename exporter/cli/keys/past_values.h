@@ -17,7 +17,6 @@ struct PastValueFlags {
   MomentFlags moment;
   BeforeFlags before;
   HistorySourceFlags past;
-  ConfigFlags config;
 
   // `action` is the verb for the help texts, such as "Show".
   void Declare(CLI::App& app, const std::string& action);

@@ -16,6 +16,7 @@
 #include "exporter/cli/keys/report.h"
 #include "exporter/cli/output/confirm.h"
 #include "exporter/cli/output/progress.h"
+#include "exporter/history/live_snapshot.h"
 #include "exporter/keys/readability.h"
 #include "exporter/keys/source.h"
 
@@ -48,6 +49,9 @@ struct KeysRestoreFlags {
   const CLI::App* app = nullptr;
 
   bool has_source() const { return !from.empty() || before.given() || moment.target().given(); }
+  bool NeedsLiveSnapshot(const config::ClusterConfig& cluster) const {
+    return from.empty() && destination.empty() && !cluster.backup;
+  }
 };
 
 Result<kubernetes::Selector> ReadSelection(const KeysRestoreFlags& flags) {
@@ -109,10 +113,11 @@ keys::SourceOptions ReadSource(const KeysRestoreFlags& flags,
 // Without a source, the command acts as with --before-deletion. That only adds missing keys, so it
 // is no default for overwriting values, or for the whole keyspace.
 Status CheckDefaultSource(const KeysRestoreFlags& flags, const config::ClusterConfig& cluster) {
-  const bool has_archive = cluster.backup && cluster.backup->archive;
-  if (flags.has_source() || (has_archive && !flags.changed && !flags.all)) return {};
+  const bool has_history =
+      (cluster.backup && cluster.backup->archive) || flags.NeedsLiveSnapshot(cluster);
+  if (flags.has_source() || (has_history && !flags.changed && !flags.all)) return {};
   return {Code::kInvalidArgument, "choose the version to restore",
-          has_archive ? "add --before-change to revert the last change of a key, or else "
+          has_history ? "add --before-change to revert the last change of a key, or else "
                         "--before-deletion, --at-time, --at-revision, --from or --incident"
                       : "add --from with a backup ID, \"latest\" or a snapshot file. Nothing is "
                         "written without --apply"};
@@ -142,9 +147,16 @@ std::optional<Invocation> MakeApplyCommand(const KeysRestoreFlags& flags,
   return Invocation{"keys restore", std::move(words)};
 }
 
-Status PlanAndExecute(Console& console, const KeysRestoreFlags& flags,
-                      const keys::RestoreSource& source, const keys::RestoreOptions& options,
-                      const keys::Context& context) {
+// Whether the user has no reason to run another command on the same source.
+bool IsFinished(const keys::RestoreReport& report) {
+  return (report.is_applied || report.plan.differences.empty()) && report.related.empty() &&
+         (report.with_changed || report.comparison.total.changed == 0);
+}
+
+// Returns IsFinished.
+Result<bool> PlanAndExecute(Console& console, const KeysRestoreFlags& flags,
+                            const keys::RestoreSource& source, const keys::RestoreOptions& options,
+                            const keys::Context& context) {
   const Format format = flags.format.format();
   WARDEN_ASSIGN_OR_RETURN(keys::KeyRestorer restorer,
                           keys::KeyRestorer::Prepare(source, options, context));
@@ -156,7 +168,25 @@ Status PlanAndExecute(Console& console, const KeysRestoreFlags& flags,
   } else {
     PrintRestored(console, restorer.report());
   }
-  return executed;
+  WARDEN_RETURN_IF_ERROR(executed);
+  return IsFinished(restorer.report());
+}
+
+// A compaction can discard the history before the next command, and clearing a NOSPACE alarm does.
+// So the snapshot is kept unless the restore is finished, or the snapshot lacks the keys.
+Status KeepIfNeeded(Console& console, history::LiveSnapshot& live, const Result<bool>& is_finished,
+                    const std::optional<Invocation>& apply) {
+  const Status status = is_finished.status();
+  if (status.code() == Code::kNotFound) {
+    return status.AndRemedy(
+        "for keys that etcd has compacted, select a backup with --from or --config.file");
+  }
+  if (is_finished.ok() && *is_finished) return {};
+  live.Keep();
+  // On a terminal, a preview ends with this command.
+  if (apply && (!console.is_screen() || !status.ok()))
+    Note(console, "to restore from it, run `" + console.printer(*apply) + "`");
+  return status;
 }
 
 Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock& clock,
@@ -177,10 +207,21 @@ Status RestoreKeys(Console& console, const KeysRestoreFlags& flags, const Clock&
       .call_timeout = target.timeout};
   CommandEnv command(console);
   const Env reading = command.env(interruption.token());
-  WARDEN_ASSIGN_OR_RETURN(const auto opened, keys::OpenSource(ReadSource(flags, target), selector,
-                                                              options, living, reading));
-  if (flags.unproven) options.source_arguments.emplace_back("--unproven");
-  return PlanAndExecute(console, flags, opened->source.value(), options, living);
+  keys::SourceOptions wanted = ReadSource(flags, target);
+  std::optional<Invocation> apply;  // set once the state is found
+  const auto restore = [&]() -> Result<bool> {
+    WARDEN_ASSIGN_OR_RETURN(const auto opened,
+                            keys::OpenSource(wanted, selector, options, living, reading));
+    if (flags.unproven) options.source_arguments.emplace_back("--unproven");
+    apply = MakeApplyCommand(flags, options);
+    return PlanAndExecute(console, flags, opened->source.value(), options, living);
+  };
+  if (!flags.NeedsLiveSnapshot(target.cluster)) return restore().status();
+
+  WARDEN_ASSIGN_OR_RETURN(const auto live, history::LiveSnapshot::Take(target.options, reading));
+  wanted.request.source = live->path();
+  const Result<bool> is_finished = restore();
+  return KeepIfNeeded(console, *live, is_finished, apply);
 }
 
 int RunKeysRestore(Console& console, const KeysRestoreFlags& flags, const Clock& clock,
@@ -244,7 +285,8 @@ Run DeclareKeysRestore(CLI::App& app) {
   flags->connection.Declare(app, "10s", {.limits_requests = true});
   flags->format.Declare(app);
   app.footer(
-      "With an archive, the default is --before-deletion.\n"
+      "With an archive, the default is --before-deletion. It is also the default without any\n"
+      "backups: the command then reads the live cluster's history since its last compaction.\n"
       "\n"
       "Writes missing keys back to the live cluster, skipping any that another client writes\n"
       "in the meantime. Requires etcd's root role or readwrite permission on the keys. Values\n"

@@ -4,7 +4,6 @@
 
 #include "exporter/base/text.h"
 #include "exporter/cli/command.h"
-#include "exporter/cli/flags/connection.h"
 #include "exporter/cli/flags/key_flags.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/history/events.h"
@@ -22,7 +21,6 @@ struct KeysTopFlags {
   bool space = false;
   std::string live;
   HistorySourceFlags past;
-  ConnectionFlags connection;
   FormatFlag format;
 };
 
@@ -81,7 +79,7 @@ Status CountLive(Console& console, const KeysTopFlags& flags, history::UsageTabl
                           ParseDuration(flags.live).WithContext("--live"));
   HistorySource source(console);
   WARDEN_ASSIGN_OR_RETURN(const ConnectionFlags::Target target,
-                          flags.connection.Resolve(source.command.clock(), console));
+                          flags.past.connection().Resolve(source.command.clock(), console));
   Note(console,
        "watching the cluster for " + FormatDuration(duration) + "; press Ctrl-C to stop early");
   return history::CountLiveChanges(target.options, duration, source.env(), table);
@@ -95,9 +93,10 @@ Status CountSnapshotSpace(HistorySource& source, const KeysTopFlags& flags,
   request.target = flags.period.until;
   request.prefers_backup = true;
   WARDEN_ASSIGN_OR_RETURN(const history::State state, history::State::Open(request, source.env()));
-  Note(source.command.console(),
-       "reading " + state.Name() +
-           (state.point.location.assembled ? "; HISTORY is not what etcd had at that time" : ""));
+  if (!source.live)
+    Note(source.command.console(),
+         "reading " + state.Name() +
+             (state.point.location.assembled ? "; HISTORY is not what etcd had at that time" : ""));
   WARDEN_RETURN_IF_ERROR(history::DefineTypes(state, {}, source.interruption.token(), selector));
   WARDEN_RETURN_IF_ERROR(history::CheckNames(state, kubernetes::NameCheck(table.selector()),
                                              source.interruption.token()));
@@ -116,7 +115,7 @@ Status RunKeysTop(Console& console, const KeysTopFlags& flags) {
   if (!flags.live.empty()) {
     WARDEN_RETURN_IF_ERROR(CountLive(console, flags, table));
   } else {
-    WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, flags.connection.config()));
+    WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console));
     if (flags.space) {
       WARDEN_RETURN_IF_ERROR(CountSnapshotSpace(*source, flags, selector, table));
     } else {
@@ -159,9 +158,10 @@ Run DeclareKeysTop(CLI::App& app) {
   app.add_option("--live", flags->live, "Watch the live cluster for this long, such as 30s")
       ->type_name("DURATION")
       ->excludes("--space", "--since", "--since-revision", "--until", "--until-revision", "--from");
-  flags->connection.Declare(app, "10s", {.limits_requests = true});
   flags->format.Declare(app);
-  app.footer("Counts writes in the archive. Only --live needs a running cluster.");
+  app.footer(
+      "Counts writes in the archive, so it works without a running cluster. Without backups, it\n"
+      "reads a temporary snapshot of the live cluster instead.");
   return [flags](Console& console) { return ExitCode(console, RunKeysTop(console, *flags)); };
 }
 

@@ -1,0 +1,1 @@
+"""What an operator can do during an incident with only the binary."""
