@@ -149,7 +149,7 @@ warden_module(machine
   LAYER observation
   USES base config datadir etcd kubernetes mvcc
   SOURCES addresses.cc api_server.cc client_access.cc down_etcd.cc startup_failures.cc
-          backup_disk.cc kubeadm_checks.cc kubelet_limits.cc mounts.cc port_conflict.cc restart_loop.cc
+          backup_disk.cc disk_use.cc kubeadm_checks.cc kubelet_limits.cc mounts.cc port_conflict.cc restart_loop.cc
           container.cc control_plane.cc describe.cc etcd_end.cc etcd_log.cc etcd_settings.cc installed.cc join_edit.cc
           join_settings.cc launch.cc listens.cc manifests.cc manual_node.cc member_node.cc peer_checks.cc
           k0s.cc openshift.cc pods.cc preflight.cc probes.cc processes.cc rancher.cc service_unit.cc
@@ -267,9 +267,9 @@ warden_module(salvage
 
 warden_module(history
   LAYER procedures
-  USES archive base deletions etcd kubernetes mvcc recovery_point snapshot
+  USES archive backup base deletions etcd kubernetes machine mvcc recovery_point snapshot
   SOURCES archive_log.cc before.cc change_log.cc deletions.cc events.cc live.cc replay.cc snapshot_log.cc
-          manifests.cc usage.cc values.cc)
+          live_snapshot.cc manifests.cc usage.cc values.cc)
 
 warden_module(keys
   LAYER procedures

@@ -57,6 +57,7 @@ add_subdirectory(long/retention)
 add_subdirectory(long/sabotage)
 add_subdirectory(long/simulation)
 add_subdirectory(long/timelines)
+add_subdirectory(long/unconfigured)
 
 # The records of released builds: their interfaces must still work, and their data must still open.
 set(released_port 22379) # The other tests claim ports from 23000 on.

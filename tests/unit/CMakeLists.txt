@@ -212,7 +212,7 @@ warden_test(machine_test
   SOURCES machine/api_server_test.cc machine/installed_test.cc machine/join_settings_test.cc machine/listens_test.cc
           machine/preflight_test.cc machine/host_problems_test.cc machine/probes_test.cc machine/service_unit_test.cc
           machine/static_pod_test.cc machine/unknown_test.cc machine/workload_etcd_test.cc
-          machine/backup_disk_test.cc machine/mismatches_test.cc
+          machine/backup_disk_test.cc machine/disk_use_test.cc machine/mismatches_test.cc
           machine/etcd_end_test.cc workload/container_list_test.cc workload/containers_test.cc workload/helper_pod_test.cc
           workload/stateful_set_test.cc
   DEPENDS warden_workload warden_test_databases)
