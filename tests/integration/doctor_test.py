@@ -157,7 +157,12 @@ class Troubled(DoctorTest):
 
     def test_members_that_no_endpoint_reaches(self) -> None:
         cluster = self.start_tls_cluster()
-        checks = self.examine(WARNED, *cluster.client_flags(cluster.endpoints[:1]))
+        checks = self.examine(0, *cluster.client_flags(cluster.endpoints[:1]))
+        self.assertEqual(2, sum(subject.startswith("member ") for subject in checks), checks)
+
+        section = cluster_section(cluster, endpoints=cluster.endpoints[:1])
+        config = write_config(self.state / "one-endpoint.yaml", [section])
+        checks = self.examine(WARNED, f"--config.file={config}")
         uncovered = [subject for subject in checks if subject.startswith("member ")]
         self.assertEqual(2, len(uncovered), checks)
         for subject in uncovered:
