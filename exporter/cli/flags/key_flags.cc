@@ -140,12 +140,13 @@ std::vector<std::string> HistorySourceFlags::Arguments() const {
   return words;
 }
 
-Result<std::unique_ptr<HistorySource>> HistorySourceFlags::Open(Console& console) const {
+Result<std::unique_ptr<HistorySource>> HistorySourceFlags::Open(Console& console,
+                                                                bool prefers_config) const {
   auto source = std::make_unique<HistorySource>(console);
   const ConfigFlags config = connection_.config();
   // As in `keys restore`, --endpoints replaces the default configuration.
   const bool has_endpoints =
-      !config.is_used() &&
+      !prefers_config && !config.is_used() &&
       std::ranges::count(app_->parse_order(), app_->get_option("--endpoints")) > 0;
   if (app_->count("--from") == 0 && destination_.empty() &&
       (has_endpoints || config.LacksBackups())) {

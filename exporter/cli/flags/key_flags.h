@@ -91,8 +91,8 @@ class HistorySourceFlags {
   std::vector<std::string> Arguments() const;
   const ConnectionFlags& connection() const { return connection_; }
   // Loads the configuration, unless --from names a file. Without --from and without backups, takes
-  // a snapshot of the live cluster.
-  Result<std::unique_ptr<HistorySource>> Open(Console& console) const;
+  // a snapshot of the live cluster. So does --endpoints, unless the caller `prefers_config`.
+  Result<std::unique_ptr<HistorySource>> Open(Console& console, bool prefers_config = false) const;
 
  private:
   ConnectionFlags connection_;

@@ -93,10 +93,11 @@ Status CountSnapshotSpace(HistorySource& source, const KeysTopFlags& flags,
   request.target = flags.period.until;
   request.prefers_backup = true;
   WARDEN_ASSIGN_OR_RETURN(const history::State state, history::State::Open(request, source.env()));
-  if (!source.live)
+  if (!source.live) {
     Note(source.command.console(),
          "reading " + state.Name() +
              (state.point.location.assembled ? "; HISTORY is not what etcd had at that time" : ""));
+  }
   WARDEN_RETURN_IF_ERROR(history::DefineTypes(state, {}, source.interruption.token(), selector));
   WARDEN_RETURN_IF_ERROR(history::CheckNames(state, kubernetes::NameCheck(table.selector()),
                                              source.interruption.token()));
@@ -115,7 +116,9 @@ Status RunKeysTop(Console& console, const KeysTopFlags& flags) {
   if (!flags.live.empty()) {
     WARDEN_RETURN_IF_ERROR(CountLive(console, flags, table));
   } else {
-    WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console));
+    // Scripts rely on this command reading the archive even if they pass --endpoints.
+    const bool is_about_past = !flags.space || flags.period.until.given();
+    WARDEN_ASSIGN_OR_RETURN(const auto source, flags.past.Open(console, is_about_past));
     if (flags.space) {
       WARDEN_RETURN_IF_ERROR(CountSnapshotSpace(*source, flags, selector, table));
     } else {

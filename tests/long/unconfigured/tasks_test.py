@@ -23,10 +23,6 @@ QUOTA = 8 << 20
 SHOP = b"/shop/"
 
 
-def flatten(result: Result) -> str:
-    return " ".join((result.out + result.err).split())
-
-
 class Operator:
     def __init__(self, installation: Installation, report: Report) -> None:
         credentials.create()
@@ -160,11 +156,14 @@ class Operator:
             self.expect_disk_advice(command)
         self.member.stop()
         disk.fill()  # etcd has released its preallocated WAL file
-        for command in ("status", "doctor", "recover --dry-run"):
+        for command in ("status", "doctor"):
             self.expect_disk_advice(command)
+        if len(self.cluster.members) == 1:  # the other hosts run no SSH server
+            self.expect_disk_advice("recover --dry-run")
 
     def expect_disk_advice(self, command: str) -> None:
-        text = flatten(self.terminal.run(*command.split()))
+        result = self.terminal.run(*command.split())
+        text = " ".join((result.out + result.err).split())
         is_right = re.search(r"the WAL takes \d+ MB, the database takes .*--snapshot-count", text)
         self.expect(f"`{command}` says what fills the disk", is_right, text)
 
