@@ -57,6 +57,7 @@ add_subdirectory(long/retention)
 add_subdirectory(long/sabotage)
 add_subdirectory(long/simulation)
 add_subdirectory(long/timelines)
+add_subdirectory(long/unconfigured)
 add_subdirectory(long/upgrades)
 
 # The records of released builds: their interfaces must still work, and their data must still open.
