@@ -86,9 +86,10 @@ std::vector<Status> ListHostFindings(const MemberFacts& member, bool is_started)
       findings.push_back(each.problem);
     }
   }
-  // It explains missing members and writes, so it is also shown if the plan never checks blockers.
+  // These explain an outage, so they are also shown if the plan never checks blockers.
   for (const Status& each : member.view.blockers) {
-    if (each.Is(kForcesNewCluster)) findings.push_back(each);
+    const bool is_full = each.code() == Code::kResourceExhausted && !member.host_facts->is_running;
+    if (each.Is(kForcesNewCluster) || is_full) findings.push_back(each);
   }
   const HostFacts& host = member.host_facts.value();
   if (!is_started || !host.end || HasEffect(member.mismatches, MismatchEffect::kLastExit))

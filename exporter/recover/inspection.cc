@@ -7,6 +7,7 @@
 #include "exporter/base/text.h"
 #include "exporter/datadir/data_directory.h"
 #include "exporter/etcd/membership.h"
+#include "exporter/machine/disk_use.h"
 #include "exporter/machine/listens.h"
 #include "exporter/machine/peer_checks.h"
 #include "exporter/machine/port_conflict.h"
@@ -319,9 +320,12 @@ void AddPreflight(const machine::InstalledEtcd& etcd, const Members& members, co
   const auto loop = machine::FindRestartLoop(env.files, etcd, env.clock.Now());
   if (loop && loop->was_ready) view.restart_loop = loop->error;
   // etcd preallocates its next WAL file when it starts.
-  const Result<std::string> room =
-      machine::CheckRoom(env.files, etcd.wal_dir.value_or(etcd.data_dir), datadir::kWalFileBytes);
-  if (room.status().code() == Code::kResourceExhausted) view.blockers.push_back(room.error());
+  const Files::Path wal = etcd.wal_dir.value_or(etcd.data_dir);
+  const Result<std::string> room = machine::CheckRoom(env.files, wal, datadir::kWalFileBytes);
+  if (room.status().code() == Code::kResourceExhausted) {
+    view.blockers.push_back(
+        room.error().WithRemedy(machine::AdviseOnFullDisk(env.files, wal, {etcd.data_dir})));
+  }
 }
 
 }  // namespace warden::recover
