@@ -24,7 +24,7 @@ class CutPlanner {
     for (const Chain& chain : archive_.chains) {
       if (chain.is_fetched()) continue;
       const backup::Brief* last = FindProtectedBase(chain);
-      const auto bases = BasesOf(chain);
+      const auto bases = BackupsOn(chain, archive_.NewestOf(chain), backups_, eras_);
       for (const backup::Brief* base : bases) {
         if (HasArchiveHold(*base) || base == bases.back() || base == last) AddCut(chain, base);
         if (base == last) break;
@@ -35,10 +35,6 @@ class CutPlanner {
   }
 
  private:
-  std::vector<const backup::Brief*> BasesOf(const Chain& chain) const {
-    return BackupsOn(chain, archive_.NewestOf(chain), backups_, eras_);
-  }
-
   // The base after which the chain must stay. It may be newer than an archive that has stopped.
   // nullptr: the chain has none, so nothing can be restored from it.
   const backup::Brief* FindProtectedBase(const Chain& chain) const {
@@ -49,6 +45,13 @@ class CutPlanner {
       bases.insert(bases.begin(), more.begin(), more.end());
     }
     if (bases.empty()) return nullptr;
+    // A chain that has fallen behind cannot claim a backup as its base, but adds nothing to it.
+    for (const backup::Brief& each : backups_) {
+      const bool is_later = each.cluster_id == chain.cluster_id && CanBeBase(each) &&
+                            each.created > bases.back()->created &&
+                            (chain.is_open() || each.created <= chain.ended_at);
+      if (is_later && each.revision >= archive_.NewestOf(chain)) bases.push_back(&each);
+    }
     for (const backup::Brief& each : keep_from_) {
       if (eras_.At(each.cluster_id, each.created) != eras_.Of(chain)) continue;
       if (each.revision < bases.front()->revision) continue;
@@ -83,16 +86,15 @@ class CutPlanner {
       const backup::Brief* from =
           &chain == &at && base != nullptr ? base : FindProtectedBase(chain);
       const std::int64_t until = from != nullptr ? from->revision.value_or(0) : kAnyRevision;
-      const bool is_whole = &chain != &at && !chain.is_open() && archive_.NewestOf(chain) <= until;
+      const std::int64_t newest = archive_.NewestOf(chain);
+      const bool is_whole = &chain != &at && !chain.is_open() && newest <= until;
       const std::int64_t dropped = is_cut ? DropSegments(chain, until, is_whole, cut) : 0;
-      // A chain that has ended at its base adds nothing to that backup.
-      const bool extends_base = until < archive_.NewestOf(chain) ||
-                                (until == archive_.NewestOf(chain) && chain.is_open());
-      if (is_cut && !is_whole && (extends_base || from == base) && from != nullptr) {
+      // A chain that ends at its base adds nothing to that backup.
+      if (is_cut && !is_whole && from != nullptr && (from == base || until < newest)) {
         if (needed.insert(from->id).second) cut.plan.hold.push_back(from->id);
       }
       if (is_cut && base == nullptr) continue;
-      for (const backup::Brief* each : BasesOf(chain)) {
+      for (const backup::Brief* each : BackupsOn(chain, newest, backups_, eras_)) {
         if (each->revision >= dropped) needed.insert(each->id);
       }
     }

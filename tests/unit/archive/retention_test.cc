@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "exporter/archive/bases.h"
 #include "exporter/archive/window.h"
 #include "tests/unit/backup/backups.h"
@@ -168,6 +170,75 @@ TEST(Keeping, TheLastCutReleasesTheBasesOfAStoppedArchive) {
   const std::vector<WindowCut> cuts = PlanCuts(backups, archive, {});
   ASSERT_EQ(cuts.size(), 1U);
   EXPECT_EQ(cuts[0].plan.release, std::vector{backups[1].id});
+}
+
+// The IDs of the bases that are still pinned after all cuts.
+std::set<std::string> FindProtectedBases(const std::vector<Brief>& backups,
+                                         const ArchiveListing& archive) {
+  const Eras eras = Eras::Find(archive, [](const SegmentFile& file) -> Result<Segment> {
+    return Status(Code::kNotFound, file.name);
+  });
+  std::set<std::string> pinned;
+  for (const Brief& each : backups) {
+    if (HasArchiveHold(each)) pinned.insert(each.id);
+  }
+  for (const WindowCut& cut : PlanCuts(backups, archive, eras)) {
+    pinned.insert(cut.plan.hold.begin(), cut.plan.hold.end());
+    for (const std::string& id : cut.plan.release) pinned.erase(id);
+  }
+  return pinned;
+}
+
+Brief BaseAt(int hour) {
+  Brief base = BackupAt(hour);
+  base.holds = {{.kind = backup::PinKind::kArchiveBase}};
+  return base;
+}
+
+TEST(Keeping, AChainThatEndsAtItsBaseReleasesIt) {
+  const std::string chain = backup::IdOfBackup(0);
+  ArchiveListing archive{
+      .chains = {{.id = chain, .cluster_id = 1, .after = 1'000, .ended = "a gap"}},
+      .segments = {SegmentOf(chain, 1'001)}};
+  const Brief base = BaseAt(1);
+  EXPECT_TRUE(FindProtectedBases({base}, archive).empty());
+  archive.segments.push_back(SegmentOf(chain, 1'011));
+  EXPECT_EQ(FindProtectedBases({base}, archive), std::set{base.id});
+}
+
+// The backup was taken while the archive was stopped, and the cluster was wiped before it resumed.
+TEST(Keeping, AnAbandonedChainKeepsItsBaseOnlyForChangesThatNoBackupHas) {
+  const std::string chain = backup::IdOfBackup(0);
+  ArchiveListing archive{.chains = {{.id = chain,
+                                     .cluster_id = 1,
+                                     .after = 1'000,
+                                     .ended = "a wipe",
+                                     .ended_at = backup::kNow + 4 * kHour,
+                                     .covered = backup::kNow + kHour,
+                                     .is_abandoned = true}},
+                         .segments = {SegmentOf(chain, 1'001)}};
+  const Brief base = BaseAt(0);
+  Brief last = BackupAt(3);
+  EXPECT_TRUE(FindProtectedBases({last, base}, archive).empty());
+  EXPECT_EQ(FindProtectedBases({BackupAt(5), base}, archive), std::set{base.id})
+      << "a backup from after the wipe has other data, whatever its revision";
+  last.revision = 1'009;
+  EXPECT_EQ(FindProtectedBases({last, base}, archive), std::set{base.id});
+}
+
+// The backup was taken while the archive was stopped, so the next chain cannot use it as its base.
+TEST(Keeping, AResumedChainKeepsTheOldBaseOnlyOnceItHasPassedTheNewestBackup) {
+  const std::string first = backup::IdOfBackup(0);
+  const std::string second = backup::IdOfBackup(5 * 3'600);
+  ArchiveListing archive{
+      .chains = {{.id = first, .cluster_id = 1, .after = 1'000, .ended = "a restart"},
+                 {.id = second, .cluster_id = 1, .after = 1'010, .follows = first}},
+      .segments = {SegmentOf(first, 1'001), SegmentOf(second, 1'011)}};
+  const std::vector<Brief> backups = {BackupAt(3), BaseAt(0)};
+  EXPECT_TRUE(FindProtectedBases(backups, archive).empty());
+  archive.segments.push_back(SegmentOf(second, 1'021));
+  archive.segments.push_back(SegmentOf(second, 1'031));
+  EXPECT_EQ(FindProtectedBases(backups, archive), std::set{backups[1].id});
 }
 
 }  // namespace
