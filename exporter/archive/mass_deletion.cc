@@ -121,11 +121,11 @@ const backup::Brief* FindSnapshotBefore(const backup::Summary& summary,
                                         const backup::Brief& after) {
   const backup::Brief* before = nullptr;
   for (const backup::Brief& each : summary.backups) {
-    if (!each.verified() || each.is_assembled) continue;
-    const bool is_same_cluster = each.cluster_id == after.cluster_id;
+    // If the clock went back after a restore, the dates of two clusters' backups interleave.
+    if (!each.verified() || each.is_assembled || each.cluster_id != after.cluster_id) continue;
     // Two backups can have the same state.
-    if (is_same_cluster && each.revision == after.revision) continue;
-    const bool leads_to_it = is_same_cluster && each.revision < after.revision;
+    if (each.revision == after.revision) continue;
+    const bool leads_to_it = each.revision < after.revision;
     if (leads_to_it && (before == nullptr || each.revision > before->revision)) before = &each;
     // Backups with a later date were taken before the clock went back, so keep searching past them.
     if (each.id < after.id) break;

@@ -186,6 +186,18 @@ TEST_F(KeeperTest, BackupsRevealAMassDeletionThatTheStoppedArchiveMissed) {
   EXPECT_EQ(std::ranges::count(pins, backup::PinKind::kNearDeletion, &backup::Hold::kind), 1);
 }
 
+// The clock went back after a restore.
+TEST_F(KeeperTest, ABackupOfAnotherClusterDoesNotHideAMassDeletion) {
+  const backup::Manifest between = AddBackup(history_, first_.created + Milliseconds(1));
+  ASSERT_LT(between.id, second_.id);
+  const auto change = [](backup::Manifest& each) { ++each.cluster_id; };
+  ASSERT_TRUE(backup::ChangeManifest(files_, catalogue_, between.id, change).ok());
+  status_.SetFollowing(false, "no space");
+  SetKeyCount(first_, 5'000);
+  SetKeyCount(second_, 4'000);
+  EXPECT_TRUE(FindReportedDeletion());
+}
+
 TEST_F(KeeperTest, BackupsRevealAMassDeletionThatIsTheLinkOfANewChain) {
   SetKeyCount(first_, 5'000);
   SetKeyCount(second_, 4'000);
