@@ -29,23 +29,28 @@ Status DeletingFreedNothing() {
           "delete snapshots of the file system, or free space in another way"};
 }
 
-// Includes the backups that only their pins as bases keep.
-Result<std::set<std::string>> FindExpired(const Housekeeper::Context& context, Summary summary) {
+// Includes the bases that expire once the cuts have moved the pins. Pinned backups do not count
+// toward the rules, so the new base can save an old one.
+Result<std::set<std::string>> FindExpired(const Housekeeper::Context& context, Summary summary,
+                                          const std::vector<ArchiveCut>& cuts) {
   std::set<std::string> expired;
   if (!context.config.retention) return expired;
   std::set<std::string> bases;
-  for (const bool without_base_pins : {false, true}) {
+  for (const bool after_cuts : {false, true}) {
     WARDEN_ASSIGN_OR_RETURN(const auto decisions,
                             PlanPruning(context.env.files, context.directory, summary,
                                         *context.config.retention, context.now));
     for (const RetentionDecision& decision : decisions) {
-      if (decision.keep || (without_base_pins && !bases.contains(decision.id))) continue;
+      if (decision.keep || (after_cuts && !bases.contains(decision.id))) continue;
       expired.insert(decision.id);
     }
     const auto is_base_pin = [](const Hold& pin) { return pin.kind == PinKind::kArchiveBase; };
     for (Brief& backup : summary.backups) {
-      if (backup.pinned(context.now) && std::erase_if(backup.holds, is_base_pin) > 0) {
-        bases.insert(backup.id);
+      for (const ArchiveCut& cut : cuts) {
+        if (backup.id == cut.base) backup.holds.emplace_back().kind = PinKind::kArchiveBase;
+        if (std::ranges::count(cut.released, backup.id) == 0) continue;
+        if (backup.pinned(context.now)) bases.insert(backup.id);
+        std::erase_if(backup.holds, is_base_pin);
       }
     }
   }
@@ -153,7 +158,7 @@ Result<ReclaimOptions> Reclaimer::ListOptions() {
   if (loss.ok() && *loss) {
     options.loss_after = (*loss)->before.at;
   } else if (mark && loss.ok() && CheckRetentionMayDelete(files, context_.directory).ok()) {
-    WARDEN_ASSIGN_OR_RETURN(options.expired, FindExpired(context_, *summary_));
+    WARDEN_ASSIGN_OR_RETURN(options.expired, FindExpired(context_, *summary_, options.cuts));
   }
   if (context_.sources.offloader && config.disk.when_full != config::WhenFull::kRefuse) {
     WARDEN_ASSIGN_OR_RETURN(options.offload, context_.sources.offloader->ListCandidates());

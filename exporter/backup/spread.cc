@@ -40,8 +40,8 @@ std::set<std::string> FindIndispensable(const std::vector<Brief>& backups, int k
 void AddAnchor(const History& history, Seconds age, WallTime now, Spread& spread) {
   const auto is_old_enough = [&](const Brief* backup) { return now - backup->created >= age; };
   const auto first_old = std::ranges::find_if(history, is_old_enough);
-  // Retention can drop an alert's backup at any age, so another one makes a better anchor.
-  const auto is_routine = [](const Brief* backup) { return !backup->came_over_http; };
+  // Retention can drop an alert's backup at any age, and an assembled one depends on the archive.
+  const auto is_routine = [](auto* each) { return !each->came_over_http && !each->is_assembled; };
   const auto choose = [&](auto begin, auto end, std::set<std::string>& ids) {
     const auto routine = std::find_if(begin, end, is_routine);
     if (begin != end) ids.insert((routine != end ? *routine : *begin)->id);
@@ -52,14 +52,12 @@ void AddAnchor(const History& history, Seconds age, WallTime now, Spread& spread
 
 }  // namespace
 
-Spread FindSpread(const std::vector<Brief>& backups, const std::set<std::string>& expired,
+Spread FindSpread(const std::vector<Brief>& backups, const std::set<std::string>& leaving,
                   int keep_verified_min, WallTime now) {
   History history;
   for (const Brief& backup : backups) {
-    if (backup.local.form == LocalForm::kOffloaded || expired.contains(backup.id)) continue;
-    if (backup.verified() && !backup.is_assembled && !backup.IsFromFuture(now)) {
-      history.push_back(&backup);
-    }
+    if (backup.local.form == LocalForm::kOffloaded || leaving.contains(backup.id)) continue;
+    if (backup.verified() && !backup.IsFromFuture(now)) history.push_back(&backup);
   }
   Spread spread;
   spread.indispensable = FindIndispensable(backups, keep_verified_min, now);

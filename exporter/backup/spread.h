@@ -22,9 +22,8 @@ struct Spread {
   std::set<std::string> successors;
 };
 
-// `backups` has the newest first. Retention is about to delete the `expired` ones, so nothing may
-// rely on them.
-Spread FindSpread(const std::vector<Brief>& backups, const std::set<std::string>& expired,
+// `backups` has the newest first. Nothing may rely on those that are `leaving` this disk.
+Spread FindSpread(const std::vector<Brief>& backups, const std::set<std::string>& leaving,
                   int keep_verified_min, WallTime now);
 
 }  // namespace warden::backup

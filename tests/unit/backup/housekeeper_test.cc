@@ -183,6 +183,18 @@ TEST_F(HousekeeperTest, BetweenBackupsNothingIsGivenUpAndTheArchiveBorrowsTheRoo
   EXPECT_EQ(window_->borrowed_bytes, 0U);
 }
 
+// The cut pins the newest backup, which then no longer counts toward `keep_last`.
+TEST_F(HousekeeperTest, TheArchiveIsNotCutForABaseThatWouldJoinTheSpread) {
+  config_.retention = {.rules = {{.keep_last = 1}}, .keep_verified_min = 1};
+  Change(4, [](Manifest& backup) { backup.holds.push_back({.kind = PinKind::kArchiveBase}); });
+  window_->cuts = std::vector<ArchiveCut>{{.base = ids_[5], .bytes = 1, .released = {ids_[4]}}};
+  clock_.Advance(std::chrono::hours(22) + Seconds(1));
+  LackRoomFor(5);
+  EXPECT_FALSE(MakeRoom().ok());
+  EXPECT_EQ(window_->cuts_made, 0);
+  EXPECT_EQ(Remaining(), "012345");
+}
+
 TEST_F(HousekeeperTest, DuringACorruptAlarmOnlyQuarantinedSnapshotsAreDeleted) {
   member_.alarms = {{.member_id = 1, .type = etcd::AlarmType::kCorrupt}};
   Quarantine(5);

@@ -124,6 +124,23 @@ TEST_F(ReclaimPlanTest, RequestedBackupsGoBeforeScheduledOnes) {
   EXPECT_EQ(Plan(200), "delete e; delete b; ");
 }
 
+TEST_F(ReclaimPlanTest, AnAssembledBackupJoinsTheSpreadIfNoSnapshotIsOldEnough) {
+  Backup('a').created -= std::chrono::days(9);
+  Backup('b').created -= std::chrono::days(8);
+  Backup('b').is_assembled = true;
+  EXPECT_EQ(Plan(500), "delete b; delete d; delete e; delete f; delete c; ");
+  backups_.pop_back();
+  EXPECT_EQ(Plan(400), "delete d; delete e; delete f; delete c; ");
+  EXPECT_EQ(Plan(401), "");
+}
+
+TEST_F(ReclaimPlanTest, TheBackupThatReplacesAnOffloadedOneInTheSpreadIsNotCountedAsRoom) {
+  for (const char id : {'a', 'b'}) Backup(id).created -= std::chrono::days(2);
+  options_.offload.ids = {"b"};
+  EXPECT_EQ(Plan(500), "offload b; delete d; delete e; delete f; delete c; ");
+  EXPECT_EQ(Plan(501), "");
+}
+
 TEST_F(ReclaimPlanTest, TheSpreadIsOffloadedOnlyToADestinationThatKeepsItsCopies) {
   for (char id = 'a'; id <= 'f'; ++id) Backup(id).created -= std::chrono::days(2 * ('g' - id));
   // c is eight days old, and f two. d is the next to be a week old.
