@@ -4,15 +4,6 @@
 #include <limits>
 
 namespace warden::disk {
-namespace {
-
-// Five more WAL files, and a second database during a defragmentation or a snapshot transfer.
-std::uint64_t EtcdReserve(std::uint64_t database_bytes) {
-  constexpr std::uint64_t kWalBytes = 64'000'000;
-  return SaturatingSum({database_bytes, 5 * kWalBytes});
-}
-
-}  // namespace
 
 std::uint64_t SaturatingSum(std::initializer_list<std::uint64_t> terms) {
   std::uint64_t sum = 0;
@@ -23,7 +14,9 @@ std::uint64_t SaturatingSum(std::initializer_list<std::uint64_t> terms) {
 }
 
 std::uint64_t Floor(const Budget& budget, const Space& space) {
-  const std::uint64_t reserve = EtcdReserve(budget.database_bytes);
+  constexpr std::uint64_t kWalBytes = 64'000'000;
+  // Five more WAL files, and a second database during a defragmentation or a snapshot transfer.
+  const std::uint64_t reserve = SaturatingSum({budget.database_bytes, 5 * kWalBytes});
   // A sandboxed daemon cannot tell whether it shares the disk with etcd. Unless it is told, it
   // caps the reserve so that a small dedicated volume stays usable.
   if (!budget.min_free) return std::min(reserve, space.capacity_bytes / 10);
