@@ -138,6 +138,17 @@ class AtAServer:
                     file.unlink()
                     file.with_suffix(".json").unlink()
 
+        def test_below_the_floor_a_copy_is_streamed(self) -> None:
+            there = self.destination("far", "streamed", **self.forms["both"][1])
+            manifest = self.take(config := self.configure(there))
+            status = self.assert_good_backup(self.directory / "backups", manifest)
+            self.configure(there, disk={"min_free": "1000TB"})
+            self.succeed("copy", config)
+            copy = self.assert_copied(config, "far", self.server, "streamed")
+            file = self.server.directory / "streamed" / copy["stored"]["file"]
+            self.assert_opens(copy, file, self.key, status)
+            self.assertIn(copy["stored"]["proof"], ("hash", "full"))
+
         def test_the_destination_outlives_local_retention(self) -> None:
             config = self.configure(self.destination("far", "far"), retention=KEEP_ONE)
             first = self.take(config)
