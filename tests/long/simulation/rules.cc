@@ -75,6 +75,7 @@ Ids FindExemptFromSpace(const StoredBackups& backups, const config::RetentionCon
   Ids ids;
   std::map<bool, int> newer;  // after a clock step, the future and the past each have a newest
   const backup::Manifest* next = nullptr;
+  const backup::Manifest* next_good = nullptr;  // the host may or may not know that one is damaged
   for (auto each = backups.rbegin(); each != backups.rend(); ++each) {
     const auto& [id, stored] = *each;
     for (const char* by : {"manual", "assemble", "mass deletion", "archive, before", "restore plan",
@@ -83,13 +84,16 @@ Ids FindExemptFromSpace(const StoredBackups& backups, const config::RetentionCon
     }
     const backup::Manifest& manifest = stored.manifest;
     if (stored.is_quarantined()) continue;
-    if (next == nullptr || next->cluster_id != manifest.cluster_id ||
-        next->revision < manifest.revision) {
-      ids.insert(id);
+    for (const backup::Manifest* later : {next, next_good}) {
+      if (later == nullptr || later->cluster_id != manifest.cluster_id ||
+          later->revision < manifest.revision) {
+        ids.insert(id);
+      }
     }
     if (manifest.is_assembled()) continue;
     if (newer[manifest.IsFromFuture(now)]++ < retention.keep_verified_min) ids.insert(id);
     next = &manifest;
+    if (stored.is_good()) next_good = &manifest;
   }
   return ids;
 }

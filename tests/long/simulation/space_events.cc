@@ -97,9 +97,11 @@ void Year::ExpireLeases() {
     cluster_.Delete(keys);
     outrun_compaction();
   });
+  // An earlier event can free the disk. A new chain then sees the deletion, but not the leases.
+  const bool has_resumed = replica.host.archived().received == cluster_.revision();
   LeaveForBackups(replica, replica.usual_room);
   Step(hours(1), [&] { EnqueueScheduledBackup(replica); });
-  if (!has_backup || replica.host.starts() != starts) return;
+  if (!has_backup || has_resumed || replica.host.starts() != starts) return;
   report_.Count("check: expired leases are no mass deletion");
   report_.Require(!HasDeletionPinSince(replica, start), "expired leases pin nothing", "");
 }
