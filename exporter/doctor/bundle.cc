@@ -121,7 +121,9 @@ void CollectLogs(const std::vector<std::string>& log_files, Files& files, Bundle
 
   auto installed = machine::FindInstalled(files, machine::ThisMachine());
   if (installed.ok()) {
-    std::erase_if(*installed, [](const machine::InstalledEtcd& etcd) { return etcd.is_process; });
+    std::erase_if(*installed, [](const machine::InstalledEtcd& etcd) {
+      return etcd.runner == machine::Runner::kProcess;
+    });
     if (installed->empty()) installed = Status(Code::kNotFound, "no etcd service or static pod");
   }
   if (!installed.ok()) {

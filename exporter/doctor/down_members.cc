@@ -64,7 +64,7 @@ std::vector<machine::DownEtcd> FindDownEtcds(Files& files, const diagnosis::Verd
   for (const auto& etcd : installed.value_or(std::vector<machine::InstalledEtcd>())) {
     const std::vector<std::string> urls = machine::ClientUrlsOf(etcd);
     const auto is_this = [&](const auto& member) { return IsDownAt(member, urls); };
-    if (!etcd.is_process && std::ranges::any_of(members, is_this))
+    if (etcd.runner != machine::Runner::kProcess && std::ranges::any_of(members, is_this))
       found.push_back(machine::InspectDownEtcd(files, etcd));
   }
   // A unit without a log may be an unused packaged one, while a container serves the same port.

@@ -84,7 +84,7 @@ bool AddEtcdServices(Files& files, Selection& selection) {
   bool has_service = false;
   for (const machine::InstalledEtcd& etcd : *installed) {
     // Any user can start a process, including the daemon, so its flags must not select files.
-    if (etcd.is_process) continue;
+    if (etcd.runner == machine::Runner::kProcess) continue;
     has_service = true;
     if (!etcd.is_in_container) AddEtcdSettings(files, etcd, selection);
   }

@@ -93,7 +93,9 @@ std::vector<ClientAccess> FindClientAccess(Files& files,
   for (const InstalledEtcd& etcd : installed) {
     const std::optional<config::Endpoint> endpoint = ChooseEndpoint(etcd);
     // A process without a service on a non-default port is probably an experiment or a drill.
-    if (!endpoint || etcd.is_hint || (etcd.is_process && !HasDefaultPort(*endpoint))) continue;
+    if (!endpoint || etcd.is_hint ||
+        (etcd.runner == Runner::kProcess && !HasDefaultPort(*endpoint)))
+      continue;
     found.push_back({.source = etcd.source,
                      .endpoint = *endpoint,
                      .tls = endpoint->tls ? FindTlsFiles(files, etcd, host) : config::TlsConfig(),

@@ -22,8 +22,8 @@ Result<InstalledEtcd> DescribeLaunch(const SettingsFiles& files, const Launch& l
                                      const HostPaths& to_host = {});
 
 // Returns a placeholder for an etcd whose settings could not be determined.
-inline InstalledEtcd UnknownEtcd(std::string source, const Status& reason) {
-  return {.source = std::move(source), .unknown = reason.message()};
+inline InstalledEtcd UnknownEtcd(Runner runner, std::string source, const Status& reason) {
+  return {.source = std::move(source), .runner = runner, .unknown = reason.message()};
 }
 
 }  // namespace warden::machine

@@ -51,6 +51,7 @@ std::vector<std::string> ClientUrlsOf(const InstalledEtcd& etcd) {
 
 DownEtcd InspectDownEtcd(Files& files, const InstalledEtcd& etcd) {
   DownEtcd down{.source = etcd.source,
+                .runner = etcd.runner,
                 .name = etcd.name,
                 .urls = ClientUrlsOf(etcd),
                 .log = ReadEtcdLog(files, etcd)};
@@ -79,7 +80,7 @@ std::optional<DownExplanation> ExplainDownEtcd(const DownEtcd& etcd, const mvcc:
   const Status mismatch = FindOwnMismatch(etcd, listed);
   if (is_running && !end && mismatch.ok()) return std::nullopt;
 
-  std::string who = etcd.source.ends_with(".yaml") ? "the etcd static pod" : etcd.source;
+  std::string who = etcd.runner == Runner::kStaticPod ? "the etcd static pod" : etcd.source;
   if (!etcd.state.empty()) who += fmt::format(" ({})", etcd.state);
   const EndCause cause = end ? end->cause : EndCause::kOther;
   Finding finding{

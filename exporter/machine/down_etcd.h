@@ -14,6 +14,7 @@ namespace warden::machine {
 
 struct DownEtcd {
   std::string source;                   // "etcd.service", "container/etcd-1"
+  Runner runner = Runner::kService;
   std::string name = {};                // the member name; empty if unknown
   std::vector<std::string> urls = {};   // its client URLs
   std::optional<bool> is_running = {};  // nullopt: unknown

@@ -58,13 +58,20 @@ EtcdLog MakeEtcdLog(const Result<std::string>& text, std::string command) {
 }
 
 EtcdLog ReadEtcdLog(Files& files, const InstalledEtcd& etcd) {
-  if (etcd.supervisor) {
-    return MakeEtcdLog(etcd.supervisor->Execute(Control::kReadLog),
-                       etcd.supervisor->workload().log_command);
+  switch (etcd.runner) {
+    case Runner::kService:
+      // RKE2's service contains a kubelet, which runs etcd as a static pod.
+      return etcd.distribution == kRke2 ? ReadPodLog(files) : ReadServiceLog(etcd.source);
+    case Runner::kStaticPod:
+      return ReadPodLog(files);
+    case Runner::kWorkload:
+      if (!etcd.supervisor) break;
+      return MakeEtcdLog(etcd.supervisor->Execute(Control::kReadLog),
+                         etcd.supervisor->workload().log_command);
+    case Runner::kProcess:
+      break;
   }
-  if (etcd.source.ends_with(".yaml") || etcd.distribution == kRke2) return ReadPodLog(files);
-  if (etcd.is_process) return {.failure = {Code::kNotFound, "etcd is not a service or a pod"}};
-  return ReadServiceLog(etcd.source);
+  return {.failure = {Code::kNotFound, "etcd is not a service or a pod"}};
 }
 
 Result<std::vector<PodRun>> ReadPodRuns(Files& files, const Files::Path& pods) {

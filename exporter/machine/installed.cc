@@ -1,6 +1,7 @@
 #include "exporter/machine/installed.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "exporter/base/host.h"
@@ -27,7 +28,7 @@ void CompareWithProcess(InstalledEtcd running, InstalledEtcd& service) {
                         ? "the running etcd's name or directories differ from its settings"
                         : service.unknown;
   running.source = service.source;
-  running.is_process = false;
+  running.runner = service.runner;
   running.is_hint = false;
   service = std::move(running);
 }
@@ -74,6 +75,12 @@ Result<std::vector<std::uint32_t>> FindNumbers(Files& files, const Path& file,
 }
 
 }  // namespace
+
+std::string_view RunnerName(Runner runner) {
+  constexpr std::array<std::string_view, 4> kNames = {"service", "static-pod", "workload",
+                                                      "process"};
+  return kNames.at(static_cast<std::size_t>(runner));
+}
 
 Result<std::optional<FileOwner>> FindAccount(Files& files, const std::string& user,
                                              const std::string& group) {

@@ -5,9 +5,11 @@
 // an etcd that reads another directory would start without the restored data.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "exporter/base/files.h"
@@ -27,8 +29,18 @@ inline constexpr const char* kTalos = "talos";
 
 class Supervisor;
 
+// What stops and starts an etcd. For a distribution, this is the distribution's unit or manifest.
+enum class Runner : std::uint8_t {
+  kService,    // a systemd unit; `source` is its name
+  kStaticPod,  // `source` is the path of its manifest
+  kWorkload,   // a container engine, or a StatefulSet
+  kProcess,    // nothing that is known: only the running process was found
+};
+std::string_view RunnerName(Runner runner);
+
 struct InstalledEtcd {
   std::string source;  // "etcd.service", "/etc/kubernetes/manifests/etcd.yaml", "process 812"
+  Runner runner = Runner::kService;
   std::string name;    // of the member; empty: not set, or unknown
   std::vector<std::string> peer_urls;  // advertised; empty: not set, or unknown
   Files::Path data_dir;                // empty: unknown
@@ -42,7 +54,6 @@ struct InstalledEtcd {
   std::vector<Files::Path> settings_files;
   // Stops and starts an etcd in another pod or container (supervised_node.h); nullptr: none.
   std::shared_ptr<Supervisor> supervisor;
-  bool is_process = false;
   // A process of another user or in a container. Every user can start one, so it decides nothing.
   bool is_hint = false;
   // Why the settings for the next start are unknown. If the other fields have values all the same,

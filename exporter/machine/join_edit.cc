@@ -44,7 +44,7 @@ Result<std::optional<InstalledEtcd>> RereadEtcd(Files& files, const InstalledEtc
                                                 const InstalledOptions& options) {
   WARDEN_ASSIGN_OR_RETURN(const auto installed, FindInstalled(files, options));
   for (const InstalledEtcd& each : installed) {
-    if (!each.is_process && each.unknown.empty() && each.data_dir == etcd.data_dir)
+    if (each.runner != Runner::kProcess && each.unknown.empty() && each.data_dir == etcd.data_dir)
       return std::optional(each);
   }
   return std::optional<InstalledEtcd>();

@@ -25,7 +25,7 @@ Status CheckKubeadmPki(Files& files, const std::string& source, const config::Tl
 }
 
 Status CheckPodAddresses(const InstalledEtcd& etcd) {
-  if (!etcd.source.ends_with(".yaml") || etcd.is_in_container) return {};
+  if (etcd.runner != Runner::kStaticPod || etcd.is_in_container) return {};
   for (const char* setting : {"listen-peer-urls", "listen-client-urls"}) {
     for (const std::string& url : etcd.settings.GetList(setting)) {
       const Result<HostAndPort> address = ParseHostAndPort(url);

@@ -48,6 +48,7 @@ Result<InstalledEtcd> DescribePod(const SettingsFiles& files, const Files::Path&
   const auto to_host = [&](const Files::Path& path) { return pod.HostPath(path); };
   WARDEN_ASSIGN_OR_RETURN(InstalledEtcd etcd, DescribeLaunch(files, launch, to_host));
   etcd.source = manifest.string();
+  etcd.runner = Runner::kStaticPod;
   if (!etcd.settings.file) etcd.settings_files = {manifest};
   etcd.image = pod.image;
   etcd.image_version = ImageVersion(pod.image).value_or("");
@@ -83,7 +84,8 @@ Result<std::vector<InstalledEtcd>> FindStaticPods(const SettingsFiles& files,
     WARDEN_ASSIGN_OR_RETURN(const auto manifests, FindManifests(files, directory, options));
     for (const Files::Path& manifest : manifests) {
       Result<InstalledEtcd> etcd = DescribePod(files, manifest);
-      found.push_back(etcd.ok() ? *std::move(etcd) : UnknownEtcd(manifest.string(), etcd.error()));
+      found.push_back(etcd.ok() ? *std::move(etcd)
+                                : UnknownEtcd(Runner::kStaticPod, manifest.string(), etcd.error()));
     }
   }
   return found;

@@ -352,15 +352,23 @@ InstalledOptions MachineOptions(const Path& manifests) {
 Result<std::unique_ptr<MemberNode>> OpenNode(const InstalledEtcd& etcd,
                                              const InstalledOptions& options,
                                              const NodeContext& context) {
-  if (etcd.supervisor) return MakeSupervisedNode(etcd, context);
-  if (etcd.settings_files.empty()) {
-    return Status(Code::kFailedPrecondition,
-                  "the settings of " + etcd.source + " cannot be changed: " +
-                      (etcd.unknown.empty() ? "etcd runs inside another program" : etcd.unknown),
-                  "add --manual to stop and start etcd yourself");
+  switch (etcd.runner) {
+    case Runner::kService:
+      if (etcd.settings_files.empty()) break;
+      return std::unique_ptr<MemberNode>(std::make_unique<ServiceNode>(etcd, options, context));
+    case Runner::kStaticPod:
+      if (etcd.settings_files.empty()) break;
+      return OpenPod(etcd, options, context);
+    case Runner::kWorkload:
+      if (!etcd.supervisor) break;
+      return MakeSupervisedNode(etcd, context);
+    case Runner::kProcess:
+      break;
   }
-  if (etcd.source.ends_with(".yaml")) return OpenPod(etcd, options, context);
-  return std::unique_ptr<MemberNode>(std::make_unique<ServiceNode>(etcd, options, context));
+  return Status(Code::kFailedPrecondition,
+                "the settings of " + etcd.source + " cannot be changed: " +
+                    (etcd.unknown.empty() ? "etcd runs inside another program" : etcd.unknown),
+                "add --manual to stop and start etcd yourself");
 }
 
 std::unique_ptr<MemberNode> OpenControlPlane(const Path& manifests, const NodeContext& context) {

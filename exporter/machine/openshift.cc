@@ -25,6 +25,7 @@ Result<InstalledEtcd> DescribeOpenShift(const SettingsFiles& files, const Files:
   };
   InstalledEtcd etcd;
   etcd.source = manifest.string();
+  etcd.runner = Runner::kStaticPod;
   etcd.distribution = kOpenShift;
   etcd.listen_client_urls = {"https://127.0.0.1:2379"};
   WARDEN_ASSIGN_OR_RETURN(etcd.data_dir, find("ETCD_DATA_DIR"));
@@ -45,7 +46,7 @@ std::optional<InstalledEtcd> FindOpenShift(const SettingsFiles& files) {
   for (const char* manifest : kOpenShiftManifests) {
     if (!MayExist(files.files(), manifest)) continue;
     Result<InstalledEtcd> etcd = DescribeOpenShift(files, manifest);
-    return etcd.ok() ? *std::move(etcd) : UnknownEtcd(manifest, etcd.error());
+    return etcd.ok() ? *std::move(etcd) : UnknownEtcd(Runner::kStaticPod, manifest, etcd.error());
   }
   return std::nullopt;
 }

@@ -96,7 +96,7 @@ Status DescribeOutdatedEnd(const InstalledEtcd& etcd, const EtcdSetup& setup, co
   if (change.empty()) return {};
   Remedy advice;
   if (end.cause == EndCause::kAddressMissing && FindFailedAddress(setup, end.message) &&
-      etcd.source.ends_with(".service")) {
+      etcd.runner == Runner::kService) {
     advice = fmt::format(
         "if this happened at boot, add After=network-online.target and "
         "Wants=network-online.target to {}",

@@ -29,7 +29,7 @@ std::optional<std::uint16_t> FindSharedPort(const InstalledEtcd& one, const Inst
 
 Status DescribePortConflict(const InstalledEtcd& blocked, const InstalledEtcd& holder,
                             std::uint16_t port) {
-  const std::string stop = holder.source.ends_with(".service")
+  const std::string stop = holder.runner == Runner::kService
                                ? "run `systemctl disable --now " + ShellWord(holder.source) + "`"
                                : "stop it";
   return {Code::kFailedPrecondition,
@@ -46,7 +46,7 @@ std::optional<PortConflict> FindPortConflict(Files& files,
                                              const std::vector<InstalledEtcd>& installed) {
   for (const InstalledEtcd& blocked : installed) {
     for (const InstalledEtcd& holder : installed) {
-      const bool is_wanted = blocked.source.ends_with(".yaml") ||
+      const bool is_wanted = blocked.runner == Runner::kStaticPod ||
                              (!blocked.peer_urls.empty() && holder.peer_urls.empty());
       const auto port = FindSharedPort(blocked, holder);
       if (&blocked == &holder || !is_wanted || !port) continue;

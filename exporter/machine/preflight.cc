@@ -78,7 +78,7 @@ Result<std::string> FindBinaryVersion(const InstalledEtcd& etcd, const Env& env)
   const Result<FileOwner> self = env.files.Owner("/proc/self");
   // Another user must not be able to choose what runs with the caller's privileges, unless the host
   // already runs this binary as root.
-  const bool runs_as_root = !etcd.is_process && etcd.owner && etcd.owner->user == 0;
+  const bool runs_as_root = etcd.runner != Runner::kProcess && etcd.owner && etcd.owner->user == 0;
   for (const Files::Path& path : {program, program.parent_path()}) {
     WARDEN_ASSIGN_OR_RETURN(const FileOwner owner, env.files.Owner(path));
     if (runs_as_root || owner.user == 0 || (self.ok() && self->user == owner.user)) continue;

@@ -78,7 +78,7 @@ Result<EtcdProcess> DescribeProcess(const SettingsFiles& files, const Files::Pat
   etcd.owner = owner;
   etcd.program.clear();  // any user can start a process, so never execute its binary
   etcd.settings_files.clear();
-  etcd.is_process = true;
+  etcd.runner = Runner::kProcess;
   const bool is_ours = owner.user == 0 || (self.ok() && self->user == owner.user);
   etcd.is_hint = etcd.data_dir.empty() || !is_ours;
   return EtcdProcess{.etcd = std::move(etcd), .unit = FindUnitOf(files, process)};

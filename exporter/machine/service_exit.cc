@@ -62,7 +62,7 @@ std::optional<ServiceExit> FindServiceExit(const std::vector<std::string>& journ
 
 std::optional<ServiceExit> ReadServiceExit(Files& files, const InstalledEtcd& etcd,
                                            const EtcdLog& log) {
-  if (etcd.supervisor || !etcd.source.ends_with(".service")) return std::nullopt;
+  if (etcd.runner != Runner::kService) return std::nullopt;
   std::optional<ServiceExit> found = FindServiceExit(log.lines);
   // systemd forgets the result at each restart, so the journal comes first.
   if (!found && !log.lines.empty()) return std::nullopt;

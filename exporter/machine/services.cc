@@ -88,16 +88,18 @@ std::optional<InstalledEtcd> DescribeService(const SettingsFiles& files, const s
   std::optional<Result<InstalledEtcd>> described = DescribeCommand(files, name, unit, host);
   if (!described) return std::nullopt;
   if (name == TemplateOf(name)) {
-    return UnknownEtcd(name, NotUnderstood("it is a template, and no instance runs or is enabled"));
+    return UnknownEtcd(Runner::kService, name,
+                       NotUnderstood("it is a template, and no instance runs or is enabled"));
   }
-  if (!unit.understood.ok()) return UnknownEtcd(name, unit.understood);
-  if (!described->ok()) return UnknownEtcd(name, described->error());
+  if (!unit.understood.ok()) return UnknownEtcd(Runner::kService, name, unit.understood);
+  if (!described->ok()) return UnknownEtcd(Runner::kService, name, described->error());
   InstalledEtcd etcd = **std::move(described);
   etcd.source = name;
+  etcd.runner = Runner::kService;
   if (etcd.is_in_container) return etcd;
   if (etcd.user.empty()) etcd.user = unit.user.empty() ? "root" : unit.user;
   const auto owner = FindAccount(files.files(), etcd.user, unit.group);
-  if (!owner.ok()) return UnknownEtcd(name, owner.error());
+  if (!owner.ok()) return UnknownEtcd(Runner::kService, name, owner.error());
   etcd.owner = *owner;
   return etcd;
 }

@@ -147,6 +147,7 @@ Result<InstalledEtcd> DescribeWorkloadEtcd(Files& files, const WorkloadEtcd& wor
   WARDEN_ASSIGN_OR_RETURN(InstalledEtcd etcd,
                           DescribeLaunch(SettingsFiles(files, none), launch, to_host));
   etcd.source = workload.source;
+  etcd.runner = Runner::kWorkload;
   etcd.settings_files.clear();
   etcd.program = launch.command.front();
   return etcd;

@@ -256,7 +256,7 @@ class Agent {
     if (!etcd_.supervisor) WARDEN_RETURN_IF_ERROR(FindEtcdOf(MemberOf(etcd_)));
     credentials_ = request.credentials.value_or(Credentials());
     machine::InstalledEtcd target = etcd_;
-    target.is_process = false;  // discovery skips bare processes, but this is a known member
+    target.runner = machine::Runner::kService;  // a known member counts even as a bare process
     // A client certificate identifies a user only over TLS, so prefer the advertised URLs.
     if (!credentials_.certificate.empty() && !target.client_urls.empty()) {
       target.listen_client_urls.clear();

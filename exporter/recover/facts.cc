@@ -128,6 +128,9 @@ void PastRestore::ListFields(RecordFields& fields) {
 void HostFacts::ListFields(RecordFields& fields) {
   fields("member", member);
   fields("source", source);
+  // adapter: an agent of an earlier release sends no runner, only the path of a static pod.
+  if (fields.from() != nullptr && source.ends_with(".yaml")) runner = machine::Runner::kStaticPod;
+  fields("runner", Named{runner, machine::RunnerName, machine::Runner::kProcess}, Presence::kAdded);
   fields("version", version);
   fields("initial_cluster", initial_cluster);
   fields("data_dir", data_dir);

@@ -96,6 +96,7 @@ struct StartResult {
 struct HostFacts {
   Member member;        // from its data if possible, otherwise from etcd's settings
   std::string source;   // where etcd was found, such as a systemd unit
+  machine::Runner runner = machine::Runner::kService;
   std::string version;  // of etcd; empty: unknown
   std::string initial_cluster;
   Files::Path data_dir;

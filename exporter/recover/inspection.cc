@@ -222,6 +222,7 @@ HostFacts InspectHost(const machine::InstalledEtcd& etcd, const etcd::ClusterOpt
   Files& files = env.files;
   HostFacts facts{.member = MemberOf(etcd),
                   .source = etcd.source,
+                  .runner = etcd.runner,
                   .initial_cluster = etcd.initial_cluster,
                   .data_dir = etcd.data_dir,
                   .wal_dir = etcd.wal_dir,

@@ -189,9 +189,9 @@ Status ProposeManualRestore(const ClusterSurvey& survey, const Decision& decisio
   const HostFacts& host_facts = local.host_facts.value();
   ManualSteps steps(plan, host_facts, env.progress.printer()(check));
   if (saved_files.empty()) {
-    std::ranges::move(
-        host_facts.source.ends_with(".service") ? steps.ForServices() : steps.ForStaticPods(),
-        std::back_inserter(proposal.next_steps));
+    std::ranges::move(host_facts.runner == machine::Runner::kStaticPod ? steps.ForStaticPods()
+                                                                       : steps.ForServices(),
+                      std::back_inserter(proposal.next_steps));
     proposal.AddStep({"If the data is wrong, stop etcd and run ",
                       {.command = "restore undo", .runs_elsewhere = true},
                       " on each host."});

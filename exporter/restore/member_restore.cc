@@ -96,7 +96,7 @@ Status ChoosePlace(RunOptions& options, const PlacementOptions& placement, const
   if (reader == installed.end()) return {};
   // An interrupted run must be able to finish.
   const auto begun = FindBegun(files, options).IgnoreError("the run asks again and reports it");
-  if (begun && !*begun && !reader->is_process) {
+  if (begun && !*begun && reader->runner != machine::Runner::kProcess) {
     WARDEN_RETURN_IF_ERROR(CheckStartOf(*reader, options, env));
   }
   return placement.is_preview ? Status() : MakeRoomFor(files, place->data_dir, options.owner);

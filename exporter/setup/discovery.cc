@@ -126,7 +126,8 @@ class Discovery {
     // A member that has lost its data still has settings, unlike an unused packaged unit.
     const auto is_in_use = [&](const InstalledEtcd& each) {
       const bool is_configured = !each.peer_urls.empty() || !each.client_urls.empty();
-      return !each.is_process && (is_configured || !each.unknown.empty() || HasLocalEtcd(found_));
+      return each.runner != machine::Runner::kProcess &&
+             (is_configured || !each.unknown.empty() || HasLocalEtcd(found_));
     };
     found_.has_service = !found_.local_failure.ok() || std::ranges::any_of(installed_, is_in_use);
   }
@@ -205,7 +206,7 @@ class Discovery {
     for (workload::ContainerCluster& cluster : listing.clusters) {
       EtcdCandidate candidate = MakeCandidate(cluster.FindAccess(env_.files));
       for (const InstalledEtcd& service : installed_) {
-        if (service.is_process || !service.is_in_container) continue;
+        if (service.runner == machine::Runner::kProcess || !service.is_in_container) continue;
         for (const workload::EtcdContainer& member : cluster.members)
           candidate.is_service = candidate.is_service || member.etcd.data_dir == service.data_dir;
       }

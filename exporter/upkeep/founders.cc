@@ -19,7 +19,9 @@ std::vector<LocalMember> FindLocalMembers(const etcd::MemberList& members,
     const auto member = std::ranges::find_if(members, [&](const etcd::Member& each) {
       return std::ranges::find_first_of(each.peer_urls, etcd.peer_urls) != each.peer_urls.end();
     });
-    if (member == members.end() || etcd.is_process || etcd.initial_cluster.empty()) continue;
+    if (member == members.end() || etcd.runner == machine::Runner::kProcess ||
+        etcd.initial_cluster.empty())
+      continue;
     const auto named = Split(etcd.initial_cluster, ',');
     const bool names_others = std::ranges::any_of(
         named, [&](std::string_view each) { return !Trim(each).starts_with(etcd.name + "="); });

@@ -158,7 +158,7 @@ Findings CheckReadiness(const Look& state, const std::vector<machine::InstalledE
   Findings findings;
   std::vector<std::uint64_t> reported;
   for (const machine::InstalledEtcd& etcd : installed) {
-    if (etcd.is_process) continue;
+    if (etcd.runner == machine::Runner::kProcess) continue;
     const auto named = state.FindNamed(etcd.name);
     const etcd::Member* member = state.FindAt(etcd.peer_urls);
     if (member == nullptr && named.ok() && !etcd.peer_urls.empty()) {

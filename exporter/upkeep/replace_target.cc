@@ -71,7 +71,7 @@ Result<ReplaceTarget> FindReplaceTarget(const ReplaceRequest& request, const Loo
   std::vector<InstalledEtcd> known;
   const InstalledEtcd* unknown = nullptr;
   for (const InstalledEtcd& etcd : installed) {
-    if (etcd.is_process) continue;
+    if (etcd.runner == machine::Runner::kProcess) continue;
     if (etcd.data_dir.empty()) {
       unknown = &etcd;
       continue;

@@ -85,7 +85,7 @@ std::optional<EtcdContainer> ReadEtcdContainer(Files& files, const ParsedJson& o
   if (etcd.ok()) {
     found.etcd = *std::move(etcd);
   } else {
-    found.etcd = machine::UnknownEtcd(workload.source, etcd.error());
+    found.etcd = machine::UnknownEtcd(machine::Runner::kWorkload, workload.source, etcd.error());
     found.etcd.listen_client_urls = {"http://0.0.0.0:2379"};
   }
   const auto is_in_root = [&](const Files::Path& path) { return path.string().starts_with(root); };

@@ -118,6 +118,7 @@ class Containers final : public Workload {
       // In a crash loop, the container is running for as long as its start script takes.
       if (is_running && !machine::FindEtcdEnd(log.lines)) continue;
       down.push_back({.source = member.workload.source,
+                      .runner = machine::Runner::kWorkload,
                       .name = member.etcd.name,
                       .urls = UrlsOfContainer(member),
                       .is_running = false,

@@ -121,6 +121,7 @@ class StatefulSet final : public Workload {
       if (!pod || At(StatusOf(*pod, name), "state").contains("running")) continue;
       down.push_back(
           {.source = replica.place,
+           .runner = machine::Runner::kWorkload,
            .name = replica.name,
            .is_running = false,
            .state = DescribePodState(*pod, name),

@@ -86,13 +86,15 @@ std::vector<InstalledEtcd> FindMember(const std::vector<InstalledEtcd>& installe
   };
   const std::vector<std::string> urls = PeerUrlsOf(plan, member);
   choose([&](const InstalledEtcd& etcd) { return !etcd.is_hint && Advertises(etcd, urls); });
-  choose([&](const InstalledEtcd& etcd) { return !etcd.is_process && etcd.name == member; });
+  choose([&](const InstalledEtcd& etcd) {
+    return etcd.runner != machine::Runner::kProcess && etcd.name == member;
+  });
   choose([&](const InstalledEtcd& etcd) {
     const bool is_other =
         std::ranges::any_of(plan.cluster.members, [&](const datadir::NewMember& other) {
           return other.name == etcd.name || Advertises(etcd, other.peer_urls);
         });
-    return !etcd.is_process && !is_other;
+    return etcd.runner != machine::Runner::kProcess && !is_other;
   });
   return found;
 }
@@ -375,7 +377,8 @@ std::vector<Path> FindRestored(Files& files, const Path& usual,
                                const std::vector<InstalledEtcd>& installed) {
   std::set<Path> places = {usual};
   for (const InstalledEtcd& etcd : installed) {
-    if (!etcd.is_process && !etcd.data_dir.empty()) places.insert(etcd.data_dir);
+    if (etcd.runner != machine::Runner::kProcess && !etcd.data_dir.empty())
+      places.insert(etcd.data_dir);
   }
   for (const auto& [path, why] : FindBelow(files, usual)) places.insert(path);
   std::vector<Path> restored;

@@ -84,6 +84,7 @@ TEST(PortConflictTest, NeedsARunningHolderAndAFailedBind) {
   };
   std::vector<InstalledEtcd> installed = {{.source = "etcd.service", .data_dir = "/packaged"},
                                           {.source = "/etc/kubernetes/manifests/etcd.yaml",
+                                           .runner = Runner::kStaticPod,
                                            .peer_urls = {"https://10.0.0.1:2380"},
                                            .data_dir = "/pod",
                                            .listen_client_urls = {"https://127.0.0.1:2379"}}};

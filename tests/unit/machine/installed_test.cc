@@ -64,6 +64,7 @@ TEST_F(InstalledTest, IsTheUnitOfAPackageWithWhatIsChangedThere) {
       "EnvironmentFile=-/etc/default/%p\nExecStart=/usr/bin/etcd $DAEMON_ARGS\n");
   InstalledEtcd etcd = FindOne();
   EXPECT_EQ(etcd.source, "etcd.service");
+  EXPECT_EQ(etcd.runner, Runner::kService);
   EXPECT_EQ(etcd.name, "db-1");
   EXPECT_EQ(etcd.data_dir, "/var/lib/etcd/default");
   EXPECT_EQ(etcd.wal_dir, std::nullopt);
@@ -97,6 +98,7 @@ TEST_F(InstalledTest, IsAStaticPodAlsoWhileThatIsMovedAside) {
   Put(disk_, kManifests / "etcd.yaml", EtcdManifest());
   InstalledEtcd etcd = FindOne();
   EXPECT_EQ(etcd.source, "/etc/kubernetes/manifests/etcd.yaml");
+  EXPECT_EQ(etcd.runner, Runner::kStaticPod);
   EXPECT_EQ(etcd.name, "cp-1");
   EXPECT_EQ(etcd.data_dir, "/var/lib/etcd");
   EXPECT_EQ(etcd.peer_urls, std::vector<std::string>{std::string(kOwnPeerUrl)});
@@ -113,6 +115,13 @@ TEST_F(InstalledTest, IsAStaticPodAlsoWhileThatIsMovedAside) {
   const auto found = *FindInstalled(disk_, {.host = "db-1", .holding = holding});
   ASSERT_EQ(found.size(), 1U);
   EXPECT_EQ(found[0].source, holding / "etcd.yaml") << "the other one is left from a restore";
+}
+
+TEST_F(InstalledTest, AnUnreadableManifestIsStillAStaticPod) {
+  Put(disk_, kManifests / "etcd.yaml", "[");
+  const InstalledEtcd etcd = FindOne();
+  EXPECT_FALSE(etcd.unknown.empty());
+  EXPECT_EQ(etcd.runner, Runner::kStaticPod);
 }
 
 TEST_F(InstalledTest, IsWithinK3sAndRke2) {

@@ -125,6 +125,18 @@ TEST_F(HostsTest, TheFactsOfAnAgentOfAnotherVersionAreAccepted) {
   EXPECT_TRUE(read(json).ok());
 }
 
+TEST(HostFactsTest, TheRunnerIsSentOrInferredForAnOlderAgent) {
+  const auto read = [](const Json& json) {
+    return ReadRecord<HostFacts>(*ParseJson(DumpJson(json)))->runner;
+  };
+  Json json = WriteRecord(HostFacts{.source = "/a/etcd.yaml", .runner = machine::Runner::kProcess});
+  EXPECT_EQ(read(json), machine::Runner::kProcess);
+  json.erase("runner");
+  EXPECT_EQ(read(json), machine::Runner::kStaticPod);
+  json["source"] = "etcd.service";
+  EXPECT_EQ(read(json), machine::Runner::kService);
+}
+
 TEST_F(HostsTest, NothingIsRestoredIntoAnEtcdWithAPortConflict) {
   for (ModelMember& member : world_.members) member.works = true;
   ClusterSurvey survey = Observe(world_);

@@ -96,12 +96,12 @@ TEST_F(PlaceTest, IsTheMembersOwnWhereAMachineHasSeveral) {
   EXPECT_EQ(Find({a, b}), "/srv/b");
   InstalledEtcd by_url = UnitAt("/srv/c", "renamed");
   by_url.peer_urls = {"http://b:2380"};
-  by_url.is_process = true;
+  by_url.runner = machine::Runner::kProcess;
   EXPECT_EQ(Find({a, b, by_url}), "/srv/c");
   AddData(kUsual);
   EXPECT_EQ(Find({a}), kUsual) << "that is another member's";
   InstalledEtcd stranger = UnitAt("/srv/x");
-  stranger.is_process = true;
+  stranger.runner = machine::Runner::kProcess;
   EXPECT_EQ(Find({stranger}), kUsual) << "whatever runs here besides";
 }
 
@@ -163,9 +163,9 @@ TEST_F(PlaceTest, IsAssumedForEveryMemberAsItIsHere) {
 TEST_F(PlaceTest, IsAskedForWhereOnlyAProcessNamesIt) {
   const auto process = [](const Path& data_dir) {
     return InstalledEtcd{.source = "process 812",
+                         .runner = machine::Runner::kProcess,
                          .peer_urls = {"http://b:2380"},
                          .data_dir = data_dir,
-                         .is_process = true,
                          .is_hint = true};
   };
   EXPECT_TRUE(CheckHints(plan_, {process(kUsual)}).ok());
