@@ -54,7 +54,8 @@ DownEtcd InspectDownEtcd(Files& files, const InstalledEtcd& etcd) {
                 .runner = etcd.runner,
                 .name = etcd.name,
                 .urls = ClientUrlsOf(etcd),
-                .log = ReadEtcdLog(files, etcd)};
+                .log = ReadEtcdLog(files, etcd),
+                .distribution = etcd.distribution};
   const Env env{.files = files};
   down.inspected = env.clock.Now();
   if (etcd.data_dir.empty()) {
@@ -81,6 +82,7 @@ std::optional<DownExplanation> ExplainDownEtcd(const DownEtcd& etcd, const mvcc:
   if (is_running && !end && mismatch.ok()) return std::nullopt;
 
   std::string who = etcd.runner == Runner::kStaticPod ? "the etcd static pod" : etcd.source;
+  if (!etcd.distribution.empty()) who = "the etcd of " + etcd.source;
   if (!etcd.state.empty()) who += fmt::format(" ({})", etcd.state);
   const EndCause cause = end ? end->cause : EndCause::kOther;
   Finding finding{

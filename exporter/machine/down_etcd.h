@@ -22,6 +22,7 @@ struct DownEtcd {
   EtcdLog log = {};
   std::optional<EtcdSetup> setup = {};  // only for a service or static pod of this host
   WallTime inspected = {};
+  std::string distribution = {};  // its service can be active while etcd is down
 };
 
 std::vector<std::string> ClientUrlsOf(const InstalledEtcd& etcd);

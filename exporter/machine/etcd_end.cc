@@ -1,6 +1,7 @@
 #include "exporter/machine/etcd_end.h"
 
 #include <fmt/core.h>
+#include <re2/re2.h>
 
 #include <algorithm>
 #include <initializer_list>
@@ -10,7 +11,7 @@
 #include "exporter/base/json.h"
 #include "exporter/base/text.h"
 
-// adapter: this file parses the output of etcd, the Go runtime and systemd.
+// adapter: this file parses the output of etcd, the Go runtime, systemd, K3s and k0s.
 namespace warden::machine {
 namespace {
 
@@ -30,6 +31,24 @@ std::optional<WallTime> TimeOfLine(std::string_view line) {
 
 bool IsGoPanic(std::string_view line) {
   return BeginsWith(line, {"panic: ", "fatal error: "});
+}
+
+struct LogrusEntry {
+  std::string level;
+  std::string message;
+  std::string fields;  // such as " component=etcd stream=stderr"
+};
+
+std::optional<LogrusEntry> ParseLogrus(std::string_view line) {
+  static const RE2 pattern(R"(time="[^"]*" level=(\w+) msg=("(?:[^"\\]|\\.)*"|\S*)(.*))");
+  LogrusEntry entry;
+  if (!line.starts_with("time=") ||
+      !RE2::FullMatch(std::string(line), pattern, &entry.level, &entry.message, &entry.fields))
+    return std::nullopt;
+  // Go's quoting is JSON's, except for control characters. A message with those stays quoted.
+  const Result<ParsedJson> text = ParseJson(entry.message);
+  if (text.ok() && text->is_string()) entry.message = text->get<std::string>();
+  return entry;
 }
 
 // A corrupt page can crash bbolt with any runtime error, so only the stack identifies it.
@@ -100,6 +119,8 @@ bool IsReadyLine(std::string_view line) {
 // etcd 3.4 writes plain lines by default, and later versions write JSON. Bad flags and a removal
 // end etcd without a fatal log level.
 bool IsFatalLine(std::string_view line) {
+  // K3s runs etcd as a library, and exits with the errors that it returns.
+  if (const auto entry = ParseLogrus(line)) return entry->level == "fatal";
   if (Mentions(line, {"the member has been permanently removed"})) return true;
   if (Mentions(line, {R"({"level":)"})) {
     return Mentions(line, {R"("level":"fatal")", R"("level":"panic")",
@@ -126,10 +147,21 @@ std::string_view WithoutLogPrefix(std::string_view line) {
   return Trim(line.substr(first.data() - line.data()));
 }
 
+std::optional<std::string> UnwrapSupervisorLine(std::string_view line) {
+  const std::string_view text = WithoutLogPrefix(line);
+  const std::optional<LogrusEntry> entry = ParseLogrus(text);
+  if (!entry || entry->level == "fatal") return std::string(line);
+  if (!Mentions(entry->fields + " ", {" component=etcd "})) return std::nullopt;
+  if (!Mentions(entry->fields, {" stream="})) return std::string(line);  // k0s's note on an exit
+  return std::string(line.substr(0, text.data() - line.data())) + entry->message;
+}
+
 std::string MessageOfLine(std::string_view line) {
   line = WithoutLogPrefix(line);
   std::vector<std::string> parts;
-  if (const Result<ParsedJson> json = ParseJson(line); json.ok()) {
+  if (const auto entry = ParseLogrus(line)) {
+    parts.push_back(entry->message + entry->fields);
+  } else if (const Result<ParsedJson> json = ParseJson(line); json.ok()) {
     for (const char* field : {"msg", "environment-variable", "error", "panic"}) {
       if (auto text = FindString(*json, field)) parts.push_back(*std::move(text));
     }

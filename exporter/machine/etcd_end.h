@@ -50,6 +50,11 @@ std::string DescribeEnd(const EtcdEnd& end);
 // Removes "TIME " (docker, kubectl), "TIME stderr F " (CRI) or "TIME HOST etcd[7]: " (journald).
 std::string_view WithoutLogPrefix(std::string_view line);
 
+// K3s and k0s write the journal in logrus's format, and k0s quotes each line of etcd in an entry of
+// its own. Returns such a line as etcd wrote it, with its prefix, and nullopt for the entries of
+// other components, unless they are fatal. Lines in other formats are returned unchanged.
+std::optional<std::string> UnwrapSupervisorLine(std::string_view line);
+
 // The text of a line, without the prefix of the journal or container runtime, and without JSON.
 std::string MessageOfLine(std::string_view line);
 

@@ -52,7 +52,8 @@ EtcdLog MakeEtcdLog(const Result<std::string>& text, std::string command) {
   EtcdLog log{.command = std::move(command), .failure = text.status()};
   if (!text.ok()) return log;
   for (const std::string_view line : Split(*text, '\n')) {
-    if (!Trim(line).empty()) log.lines.emplace_back(line);
+    std::optional<std::string> own = UnwrapSupervisorLine(line);
+    if (own && !Trim(*own).empty()) log.lines.push_back(*std::move(own));
   }
   return log;
 }

@@ -72,6 +72,7 @@ struct InstalledEtcd {
   std::vector<std::string> listen_client_urls;
   config::TlsConfig server_tls;   // the server's own certificate, and the CA of its clients
   std::string distribution = {};  // one of the names above; empty: none
+  Files::Path distribution_binary = {};  // as in its unit, such as /opt/rke2/bin/rke2
   Status systemd_failure = {};    // why systemd has not confirmed the unit files
 };
 

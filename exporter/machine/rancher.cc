@@ -76,6 +76,7 @@ std::optional<Result<InstalledEtcd>> DescribeRancher(const SettingsFiles& files,
   const Result<std::string> name = files.Read(etcd.data_dir / "name");
   if (name.ok()) etcd.name = Trim(*name);
   etcd.distribution = launch.Program();
+  etcd.distribution_binary = launch.command.front();
   AddAddresses(files, etcd);
   const Files::Path tls = etcd.data_dir.parent_path().parent_path() / "tls/etcd";
   etcd.listen_client_urls = {"https://127.0.0.1:2379"};

@@ -78,21 +78,33 @@ class RestoreSteps {
     return distribution_ == machine::kRke2 ? "rke2-server.service" : "k3s.service";
   }
 
+  // The installer puts RKE2 into /opt/rke2/bin if /usr/local is read-only, and PATH lacks that.
+  static std::string CommandOf(const MemberFacts& member, const std::string& name) {
+    if (!member.host_facts) return name;
+    return ShellWord((member.host_facts->distribution_binary.parent_path() / name).string());
+  }
+  std::string RancherDirectoryOf(const MemberFacts& member) const {
+    return ShellWord(DataDirOf(member).parent_path().parent_path().parent_path().string());
+  }
+
   // The server refuses a reset while --server is set, and looks for the snapshot in S3 if that is
   // configured, so the command overrides both.
   void AddRancher() {
     const bool is_rke2 = distribution_ == machine::kRke2;
     for (const MemberFacts& each : members_) {
-      AddCommand(each, "systemctl stop " + UnitOf(each) + (is_rke2 ? " && rke2-killall.sh" : ""));
+      // etcd's pod outlives the service, and the script finds it only through this variable.
+      const std::string kill_pods = " && RKE2_DATA_DIR=" + RancherDirectoryOf(each) + " " +
+                                    CommandOf(each, "rke2-killall.sh");
+      AddCommand(each, "systemctl stop " + UnitOf(each) + (is_rke2 ? kill_pods : ""));
     }
-    const Files::Path top = DataDirOf(first_).parent_path().parent_path().parent_path();
     AddInstruction(first_,
                    "add the flags and variables of " + UnitOf(first_) + " to `" + distribution_ +
                        " server` in the next command, if it has any. A new host also needs --token "
                        "with the token of the old cluster.");
-    AddCommand(first_, distribution_ + " server --cluster-reset --cluster-reset-restore-path=" +
+    AddCommand(first_, CommandOf(first_, distribution_) +
+                           " server --cluster-reset --cluster-reset-restore-path=" +
                            ShellWord(snapshot_.string()) +
-                           " --data-dir=" + ShellWord(top.string()) +
+                           " --data-dir=" + RancherDirectoryOf(first_) +
                            " --etcd-s3=false --server=" + ThenStart(first_));
     for (const MemberFacts& each : others_) {
       AddInstruction(each,

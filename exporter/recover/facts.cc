@@ -146,6 +146,7 @@ void HostFacts::ListFields(RecordFields& fields) {
   fields("receipts", past_restores);
   fields("awaited", awaited);
   fields("distribution", distribution);
+  fields("distribution_binary", distribution_binary, Presence::kAdded);
   fields("configured_peer_urls", configured_peer_urls);
   fields("stale_members", stale_members, Presence::kAdded);
   fields("unchecked", unchecked);

@@ -112,6 +112,7 @@ struct HostFacts {
   std::vector<PastRestore> past_restores;
   Members awaited;
   std::string distribution;  // see machine::InstalledEtcd
+  Files::Path distribution_binary = {};
   std::vector<std::string> configured_peer_urls;
   Status stale_members = {};         // see upkeep/stale_members.h
   std::vector<Status> unchecked;     // what could not be read

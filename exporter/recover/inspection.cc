@@ -227,6 +227,7 @@ HostFacts InspectHost(const machine::InstalledEtcd& etcd, const etcd::ClusterOpt
                   .data_dir = etcd.data_dir,
                   .wal_dir = etcd.wal_dir,
                   .distribution = etcd.distribution,
+                  .distribution_binary = etcd.distribution_binary,
                   .configured_peer_urls = MemberOf(etcd).peer_urls};
   const auto or_unchecked = [&]<typename Value>(const char* what, const Result<Value>& read) {
     if (!read.ok()) facts.unchecked.push_back(read.error().WithContext(what));

@@ -28,6 +28,21 @@ from lab.sandbox import BIN
 BUILT_IN = Path("/usr/local/lib/built-in")
 NANOSECONDS = {"ms": 10**6, "s": 10**9, "m": 60 * 10**9, "h": 3600 * 10**9}
 SECURITY = ("cert-file", "key-file", "trusted-ca-file", "client-cert-auth")
+# A sed script that quotes each line as k0s does (pkg/supervisor/supervisor.go).
+K0S_LOG = (
+    r's/[\\"]/\\&/g; s/\t/\\t/g; '
+    r's/.*/time="2026-01-02 03:04:05" level=info msg="&" component=etcd stream=stderr/'
+)
+# K3s's etcd logs for itself, but it is a library: it returns a startup error, and K3s logs that.
+K3S_LOG = (
+    r's/^\{"level":"fatal".*"caller":"etcdmain[^}]*"error":("([^"\\]|\\.)*").*/'
+    r'time="2026-01-02T03:04:05Z" level=fatal msg=\1/'
+)
+
+
+def log_through(sed_script: str) -> str:
+    """A line of bash. The filter outlives SIGTERM, so that it gets etcd's last lines."""
+    return f"exec > >(trap '' TERM; exec sed -uE {shlex.quote(sed_script)}) 2>&1\n"
 
 
 def as_config(flags: Flags) -> str:
@@ -97,7 +112,7 @@ class K0s(Supervised):
     def configure(self, node: Node) -> None:
         become = ["setpriv", "--reuid=etcd", "--regid=etcd", "--clear-groups"]
         command = shlex.join([*become, self.server, *as_arguments(self.flags(node))])
-        script = f"{command} &\ntrap 'kill $!; wait' TERM\nwait\n"
+        script = f"{log_through(K0S_LOG)}{command} &\ntrap 'kill $!; wait $!' TERM\nwait $!\n"
         self.write_wrapper(node.machine, "controller", script)
 
     def kill(self, machine: Machine) -> None:
@@ -167,7 +182,8 @@ class K3s(Rancher):
     def configure(self, node: Node) -> None:
         self.write_settings(node)
         server = f'ETCD_CONFIG_FILE={self.data_dir}/config exec -a "k3s server" {self.server}'
-        self.write_wrapper(node.machine, "server", f"{self.copy_settings()}\n{server}\n")
+        script = f"{log_through(K3S_LOG)}{self.copy_settings()}\n{server}\n"
+        self.write_wrapper(node.machine, "server", script)
 
     def pid(self, machine: Machine) -> int | None:
         return machine.find("k3s server")
@@ -177,7 +193,10 @@ class K3s(Rancher):
 
 
 class Rke2(Rancher, StaticPod):
-    """pkg/executor/staticpod/staticpod.go of RKE2. Here the pod ends with the service."""
+    """pkg/executor/staticpod/staticpod.go of RKE2. Here the pod ends with the service.
+
+    As in RKE2, etcd's lines are in the pod's log files, and not in the journal.
+    """
 
     name = "rke2"
     unit = "rke2-server"

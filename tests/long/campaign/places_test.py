@@ -24,7 +24,7 @@ from long.campaign.undo_test import BEFORE, LOST, put, read_keys
 
 COPIED_ETCD = "/usr/local/libexec/etcd-warden/etcd"
 COMMANDS = {
-    "k3s": "m1: k3s server --cluster-reset --cluster-reset-restore-path=/var/tmp/etcd-restore-",
+    "k3s": "m1: /usr/local/bin/k3s server --cluster-reset --cluster-reset-restore-path=/var/tmp/",
     "k0s": "k0s restore --data-dir=/var/lib/k0s",
     "openshift": "m3: /usr/local/bin/disable-etcd.sh",
     "talos": "bootstrap --recover-from=/var/tmp/etcd-restore-",

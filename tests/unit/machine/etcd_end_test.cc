@@ -56,6 +56,42 @@ TEST(FatalLine, IsFoundInEveryLogFormatBeforeALongTail) {
   }
 }
 
+constexpr const char* kLogrusPrefix =
+    R"(2026-01-02T03:04:05+0100 node k0s[7]: time="2026-01-02 03:04:05" )";
+
+std::vector<std::string> ReadLogrusJournal(const std::vector<std::string>& entries) {
+  std::string text;
+  for (const std::string& entry : entries) text += kLogrusPrefix + entry + "\n";
+  return MakeEtcdLog(text, "").lines;
+}
+
+TEST(FatalLine, IsFoundInTheEntriesOfK0s) {
+  const auto quote = [](const std::string& line, const std::string& component = "etcd") {
+    return fmt::format("level=info msg={} component={} stream=stderr", DumpJson(Json(line)),
+                       component);
+  };
+  std::vector<std::string> entries = {
+      quote(R"({"level":"panic","msg":"failed to open database","error":"invalid database"})"),
+      quote("panic: failed to open database"),
+      quote(""),
+      R"(level=info msg="respawning in 5s" component=etcd)",
+      quote("Starting controller", "kube-apiserver"),
+      quote("panic: other", "etcd-proxy")};
+  const std::optional<EtcdEnd> end = FindEtcdEnd(ReadLogrusJournal(entries));
+  EXPECT_EQ(ReasonOf(end), "database-corrupt");
+  EXPECT_EQ(end.value_or(EtcdEnd()).message, "failed to open database: invalid database");
+  entries.push_back(quote(kStartLine));
+  EXPECT_FALSE(FindEtcdEnd(ReadLogrusJournal(entries)));
+}
+
+TEST(FatalLine, CanBeThatOfK3s) {
+  const std::string error = "listen tcp 127.0.0.1:2380: bind: address already in use";
+  EXPECT_FALSE(FindEtcdEnd(ReadLogrusJournal({"level=error msg=\"" + error + "\""})));
+  const auto end = FindEtcdEnd(ReadLogrusJournal({"level=fatal msg=\"" + error + "\""}));
+  EXPECT_EQ(ReasonOf(end), "port-in-use");
+  EXPECT_EQ(end.value_or(EtcdEnd()).message, error);
+}
+
 TEST(FatalLine, IsNotTakenFromALoggedKey) {
   EXPECT_FALSE(FindEtcdEnd({R"({"level":"warn","request":"key:\"panic: A C | B\""})"}));
 }

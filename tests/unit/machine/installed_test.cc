@@ -139,6 +139,7 @@ TEST_F(InstalledTest, IsWithinK3sAndRke2) {
   Put(disk_, "/usr/local/lib/systemd/system/rke2-server.service",
       "[Service]\nExecStart=/usr/local/bin/rke2 server\n");
   EXPECT_EQ(FindOne().data_dir, "/var/lib/rancher/rke2/server/db/etcd");
+  EXPECT_EQ(FindOne().distribution_binary, "/usr/local/bin/rke2");
   Put(disk_, "/etc/rancher/rke2/config.yaml", "token: x\ndata-dir: /srv/rke2\n");
   EXPECT_EQ(FindOne().data_dir, "/srv/rke2/server/db/etcd");
 }

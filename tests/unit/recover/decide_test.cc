@@ -490,6 +490,19 @@ TEST_P(PrintedSteps, WorkOnAHostWithoutData) {
 
 INSTANTIATE_TEST_SUITE_P(Distributions, PrintedSteps, ::testing::Values("k3s", "rke2", "k0s"));
 
+TEST(Rke2Steps, UseTheDirectoriesOfTheHost) {
+  MemberFacts member{.member = {.name = "a"}};
+  HostFacts& host = member.host_facts.emplace();
+  host.data_dir = "/srv/rke2/server/db/etcd";
+  host.distribution_binary = "/opt/rke2/bin/rke2";
+  std::string commands;
+  for (const NextStep& step : ListRestoreSteps("rke2", {member}, "/s.db", "1"))
+    commands += step.command + "\n";
+  EXPECT_TRUE(
+      testing::HasParts(commands, {"RKE2_DATA_DIR=/srv/rke2 /opt/rke2/bin/rke2-killall.sh",
+                                   "\n/opt/rke2/bin/rke2 server", "--data-dir=/srv/rke2 "}));
+}
+
 TEST(AgentCommand, HasTheHostAsOneArgumentAndLeavesHostKeysToTheUser) {
   const std::string line = Join(remote::AgentCommand({"a; b"}, {.sha256 = "00"}), "\n");
   EXPECT_NE(line.find("\n--\na; b\nsh\n"), std::string::npos);
