@@ -96,6 +96,11 @@ std::vector<ClientAccess> FindClientAccess(Files& files,
     if (!endpoint || etcd.is_hint ||
         (etcd.runner == Runner::kProcess && !HasDefaultPort(*endpoint)))
       continue;
+    // A distribution creates its certificates at its first start.
+    if (!etcd.distribution.empty() && !MayExist(files, etcd.server_tls.ca_file) &&
+        !MayExist(files, etcd.data_dir)) {
+      continue;
+    }
     found.push_back({.source = etcd.source,
                      .endpoint = *endpoint,
                      .tls = endpoint->tls ? FindTlsFiles(files, etcd, host) : config::TlsConfig(),

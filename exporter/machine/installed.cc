@@ -132,6 +132,10 @@ Result<std::vector<InstalledEtcd>> FindInstalled(Files& files, const InstalledOp
     if (!is_listed || service.data_dir.empty()) found.push_back(std::move(service));
   }
   WARDEN_ASSIGN_OR_RETURN(auto processes, FindProcesses(settings));
+  // A distribution derives the member's name from the host's, and may not have stored it yet.
+  for (InstalledEtcd& etcd : found) {
+    if (!etcd.distribution.empty() && etcd.name.empty()) etcd.name = options.host;
+  }
   for (EtcdProcess& process : processes) AddProcess(std::move(process), found);
   return found;
 }

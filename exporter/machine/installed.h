@@ -73,6 +73,7 @@ struct InstalledEtcd {
   config::TlsConfig server_tls;   // the server's own certificate, and the CA of its clients
   std::string distribution = {};  // one of the names above; empty: none
   Files::Path distribution_binary = {};  // as in its unit, such as /opt/rke2/bin/rke2
+  Files::Path snapshot_dir = {};         // where K3s or RKE2 saves snapshots of its own
   Status systemd_failure = {};    // why systemd has not confirmed the unit files
 };
 

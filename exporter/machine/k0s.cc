@@ -10,8 +10,7 @@ bool IsK0sController(const Launch& launch) {
   return launch.Program() == kK0s && std::ranges::count(launch.command, "controller") > 0;
 }
 
-std::optional<Result<InstalledEtcd>> DescribeK0s(Files& files, const Launch& launch,
-                                                 const std::string& host) {
+std::optional<Result<InstalledEtcd>> DescribeK0s(Files& files, const Launch& launch) {
   ProgramFlags flags = ReadFlags(launch.command);
   flags.emplace("data-dir", "/var/lib/k0s");
   const Files::Path top = datadir::Shortest(launch.directory / flags.at("data-dir"));
@@ -20,7 +19,6 @@ std::optional<Result<InstalledEtcd>> DescribeK0s(Files& files, const Launch& lau
     return std::nullopt;
   InstalledEtcd etcd;
   etcd.distribution = kK0s;
-  etcd.name = host;
   etcd.data_dir = top / "etcd";
   etcd.program = top / "bin/etcd";
   WARDEN_ASSIGN_OR_RETURN(const auto account, FindAccount(files, "etcd", ""));

@@ -13,7 +13,6 @@ bool IsK0sController(const Launch& launch);
 
 // Returns nullopt if k0s uses another datastore or an external etcd. The peer URL stays unknown,
 // because k0s can choose it at startup.
-std::optional<Result<InstalledEtcd>> DescribeK0s(Files& files, const Launch& launch,
-                                                 const std::string& host);
+std::optional<Result<InstalledEtcd>> DescribeK0s(Files& files, const Launch& launch);
 
 }  // namespace warden::machine

@@ -72,7 +72,14 @@ std::optional<Result<InstalledEtcd>> DescribeRancher(const SettingsFiles& files,
   const bool has_etcd = launch.Program() == kRke2 || flags->contains("cluster-init") ||
                         flags->contains("server") || launch.environment.contains("K3S_URL") ||
                         has_data;
-  if (!has_etcd) return std::nullopt;
+  const EtcdSettings settings{.flags = *flags};
+  // The data of a member counts for more than this setting.
+  const bool is_external =
+      !settings.Get("datastore-endpoint").empty() && !exists(etcd.data_dir / "member");
+  if (!has_etcd || is_external || settings.IsOn("disable-etcd")) return std::nullopt;
+  const std::string snapshots = settings.Get("etcd-snapshot-dir");
+  etcd.snapshot_dir =
+      snapshots.empty() ? etcd.data_dir.parent_path() / "snapshots" : launch.directory / snapshots;
   const Result<std::string> name = files.Read(etcd.data_dir / "name");
   if (name.ok()) etcd.name = Trim(*name);
   etcd.distribution = launch.Program();

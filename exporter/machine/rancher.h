@@ -11,7 +11,7 @@ namespace warden::machine {
 
 bool IsRancherServer(const Launch& launch);
 
-// Returns nullopt if K3s uses another datastore, judging by its settings and its data.
+// Returns nullopt if this server has no etcd, judging by its settings and its data.
 std::optional<Result<InstalledEtcd>> DescribeRancher(const SettingsFiles& files,
                                                      const Launch& launch);
 

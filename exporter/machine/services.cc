@@ -61,8 +61,7 @@ Result<InstalledEtcd> DescribeDirect(const SettingsFiles& files, const ServiceUn
 // nullopt: the service starts no member.
 std::optional<Result<InstalledEtcd>> DescribeCommand(const SettingsFiles& files,
                                                      const std::string& name,
-                                                     const ServiceUnit& unit,
-                                                     const std::string& host) {
+                                                     const ServiceUnit& unit) {
   const Result<Launch> launch = Unwrap(unit.launch);
   const std::string program = launch.ok() && !launch->command.empty() ? launch->command[0] : "";
   const std::string script = files.ReadScript(program);
@@ -71,7 +70,7 @@ std::optional<Result<InstalledEtcd>> DescribeCommand(const SettingsFiles& files,
     if (launch->Program() == "etcd" && IsProxy(words)) return std::nullopt;
     if (launch->Program() == "etcd") return DescribeDirect(files, unit, *launch);
     if (IsRancherServer(*launch)) return DescribeRancher(files, *launch);
-    if (IsK0sController(*launch)) return DescribeK0s(files.files(), *launch, host);
+    if (IsK0sController(*launch)) return DescribeK0s(files.files(), *launch);
     if (StartsContainer(words) && FindInContainer(words) != words.end()) {
       return DescribeContainer(files, *launch);
     }
@@ -84,8 +83,8 @@ std::optional<Result<InstalledEtcd>> DescribeCommand(const SettingsFiles& files,
 }
 
 std::optional<InstalledEtcd> DescribeService(const SettingsFiles& files, const std::string& name,
-                                             const ServiceUnit& unit, const std::string& host) {
-  std::optional<Result<InstalledEtcd>> described = DescribeCommand(files, name, unit, host);
+                                             const ServiceUnit& unit) {
+  std::optional<Result<InstalledEtcd>> described = DescribeCommand(files, name, unit);
   if (!described) return std::nullopt;
   if (name == TemplateOf(name)) {
     return UnknownEtcd(Runner::kService, name,
@@ -116,8 +115,7 @@ Result<std::vector<InstalledEtcd>> FindServices(const SettingsFiles& files,
     ServiceUnit unit = paths.ok() ? ReadServiceUnit(files, *paths, specifiers, loaded)
                                   : ServiceUnit{.understood = paths.error()};
     found.erase(name);
-    if (auto etcd = DescribeService(files, name, unit, options.host))
-      found.emplace(name, *std::move(etcd));
+    if (auto etcd = DescribeService(files, name, unit)) found.emplace(name, *std::move(etcd));
   };
   WARDEN_ASSIGN_OR_RETURN(const UnitFiles units, FindUnitFiles(files));
   for (const auto& [name, paths] : units) add(name, paths, nullptr);

@@ -9,6 +9,7 @@
 
 #include "exporter/base/text.h"
 #include "exporter/recover/assignment.h"
+#include "exporter/recover/distribution_steps.h"
 #include "exporter/recover/non_members.h"
 
 namespace warden::recover {
@@ -445,7 +446,9 @@ class Decider {
     for (const MemberFacts& member : all_) failures.push_back(ExplainUnusable(member));
     for (const UnusableStore& store : survey_.unusable_stores) failures.push_back(store.failure);
     const auto failure = std::ranges::find(failures, false, &Status::ok);
-    if (failure != failures.end()) return Refuse(*failure);
+    const Remedy native = SuggestNativeSnapshot(survey_);
+    if (failure != failures.end()) return Refuse(failure->AndRemedy(native));
+    if (!native.empty()) return Refuse("no member has usable data", native);
     Refuse("no member has usable data, and no backup was found",
            "pass a snapshot with --from FILE, or the backup configuration with --config.file");
   }

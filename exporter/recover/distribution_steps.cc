@@ -228,6 +228,22 @@ Status ExplainManagedReplacement(const HostFacts& host_facts) {
                  {"follow \"Replace a member\" in ", {"help", {host_facts.distribution}}});
 }
 
+Remedy SuggestNativeSnapshot(const ClusterSurvey& survey, WallTime since) {
+  Remedy suggestion;
+  for (const MemberFacts& each : survey.members) {
+    const auto snapshot = each.host_facts ? each.host_facts->native_snapshot : std::nullopt;
+    if (!snapshot || snapshot->written <= since) continue;
+    since = snapshot->written;
+    suggestion = {DistributionTitle(survey.distribution) + " saved a snapshot " +
+                      survey.Ago(since) + "; to restore it, run ",
+                  {.command = "recover",
+                   .arguments = {"--from", snapshot->path.string()},
+                   .runs_elsewhere = !each.host.empty()},
+                  each.host.empty() ? "" : " on " + each.Label()};
+  }
+  return suggestion;
+}
+
 std::string SnapshotNameFor(const std::string& distribution) {
   return distribution == machine::kK0s ? "etcd-snapshot.db" : "snapshot.db";
 }

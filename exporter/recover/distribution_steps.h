@@ -17,6 +17,10 @@ std::string DistributionTitle(const std::string& distribution);
 Status ExplainManagedStart(const HostFacts& host_facts);
 Status ExplainManagedReplacement(const HostFacts& host_facts);
 
+// Says how to restore the newest snapshot that the distribution itself has saved on any host. Empty
+// if none was written after `since`.
+Remedy SuggestNativeSnapshot(const ClusterSurvey& survey, WallTime since = {});
+
 // Returns the file name that the distribution expects for a snapshot.
 std::string SnapshotNameFor(const std::string& distribution);
 

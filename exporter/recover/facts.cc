@@ -125,6 +125,11 @@ void PastRestore::ListFields(RecordFields& fields) {
   fields("undone", undone);
 }
 
+void NativeSnapshot::ListFields(RecordFields& fields) {
+  fields("path", path);
+  fields("written", written);
+}
+
 void HostFacts::ListFields(RecordFields& fields) {
   fields("member", member);
   fields("source", source);
@@ -147,6 +152,7 @@ void HostFacts::ListFields(RecordFields& fields) {
   fields("awaited", awaited);
   fields("distribution", distribution);
   fields("distribution_binary", distribution_binary, Presence::kAdded);
+  fields("native_snapshot", native_snapshot);
   fields("configured_peer_urls", configured_peer_urls);
   fields("stale_members", stale_members, Presence::kAdded);
   fields("unchecked", unchecked);

@@ -93,6 +93,14 @@ struct StartResult {
   void ListFields(RecordFields& fields);
 };
 
+// A snapshot that K3s or RKE2 has saved on a member's host.
+struct NativeSnapshot {
+  Files::Path path;
+  WallTime written{};
+
+  void ListFields(RecordFields& fields);
+};
+
 struct HostFacts {
   Member member;        // from its data if possible, otherwise from etcd's settings
   std::string source;   // where etcd was found, such as a systemd unit
@@ -113,6 +121,7 @@ struct HostFacts {
   Members awaited;
   std::string distribution;  // see machine::InstalledEtcd
   Files::Path distribution_binary = {};
+  std::optional<NativeSnapshot> native_snapshot = {};  // the newest
   std::vector<std::string> configured_peer_urls;
   Status stale_members = {};         // see upkeep/stale_members.h
   std::vector<Status> unchecked;     // what could not be read

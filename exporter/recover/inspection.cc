@@ -89,6 +89,21 @@ Result<std::vector<PastRestore>> ReadPastRestores(Files& files, const Files::Pat
   return past_restores;
 }
 
+Result<std::optional<NativeSnapshot>> FindNativeSnapshot(Files& files,
+                                                         const Files::Path& directory) {
+  std::optional<NativeSnapshot> newest;
+  if (directory.empty()) return newest;
+  WARDEN_ASSIGN_OR_RETURN(const auto entries, IfPresent(files.List(directory)));
+  for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
+    if (!entry.is_regular || entry.size_bytes == 0 || entry.name.ends_with(".part")) continue;
+    WARDEN_ASSIGN_OR_RETURN(const auto file, files.Open(directory / entry.name));
+    WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
+    const WallTime written{Seconds(state.changed_seconds)};
+    if (!newest || written > newest->written) newest = {directory / entry.name, written};
+  }
+  return newest;
+}
+
 Status CheckPortConflict(Files& files, const machine::InstalledEtcd& etcd) {
   if (etcd.supervisor) return {};
   const auto installed = machine::FindInstalled(files, {.host = HostName()})
@@ -247,6 +262,8 @@ HostFacts InspectHost(const machine::InstalledEtcd& etcd, const etcd::ClusterOpt
   facts.is_being_replaced =
       replacement && !replacement->is_over() && replacement->step >= upkeep::ReplaceStep::kRemoving;
   facts.past_restores = or_unchecked("restore journals", ReadPastRestores(files, etcd.data_dir));
+  facts.native_snapshot =
+      or_unchecked("the distribution's snapshots", FindNativeSnapshot(files, etcd.snapshot_dir));
 
   if (Status head = reader.ReadHead(); !head.ok()) facts.unchecked.push_back(std::move(head));
   MemberData& data = reader.data();

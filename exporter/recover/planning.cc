@@ -7,12 +7,14 @@
 #include <utility>
 
 #include "exporter/backup/lineage.h"
+#include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/offsite/destination.h"
 #include "exporter/recover/dry_run.h"
 #include "exporter/recover/inspection.h"
 #include "exporter/recover/manual_restore.h"
+#include "exporter/recover/survey.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/restore/run/apart.h"
 #include "exporter/restore/run/succession.h"
@@ -22,17 +24,21 @@ namespace {
 
 // A snapshot can list members that were not inspected, and they may still have a quorum.
 Status CheckAreSurveyed(const ClusterSurvey& survey, const Members& members) {
+  std::vector<std::string> names;
+  std::vector<std::string> flags;
   for (const Member& member : members) {
     const bool is_known = std::ranges::any_of(survey.members, [&](const MemberFacts& each) {
       return SharePeerUrl(each.member, member) || each.member.name == member.name;
     });
     if (is_known || member.name.empty()) continue;
-    const std::string name = MemberFacts{.member = member}.Label();
-    return Refusal(
-        fmt::format("the snapshot lists member {}, whose host is unknown", name),
-        fmt::format("add --host {0}=SSH-TARGET, and also --gone {0} if the host is lost", name));
+    const std::string host = HostOf(member);
+    names.push_back(MemberFacts{.member = member}.Label());
+    flags.push_back("--host " +
+                    ShellWord(names.back() + "=" + (host.empty() ? "SSH-TARGET" : host)));
   }
-  return {};
+  if (names.empty()) return {};
+  return Refusal("the snapshot lists members whose hosts were not inspected: " + Join(names, ", "),
+                 "add `" + Join(flags, " ") + "`, and also --gone NAME for each host that is lost");
 }
 
 // Returns the ID of the cluster that a snapshot was taken from, or 0 if that is unknown. Unrelated

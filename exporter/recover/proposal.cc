@@ -10,6 +10,7 @@
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/machine/peer_checks.h"
+#include "exporter/recover/distribution_steps.h"
 #include "exporter/recover/host_comparison.h"
 #include "exporter/recover/non_members.h"
 #include "exporter/recover/salvage_notes.h"
@@ -203,14 +204,37 @@ void AddRisks(const ClusterSurvey& survey, const Decision& decision, const resto
         "revision: not bumped, so watches and caches will miss changes until their clients "
         "restart");
   }
-  for (const std::size_t i : decision.With({Condition::kGone})) {
+  if (decision.state) {
+    const Remedy newer = SuggestNativeSnapshot(survey, survey.states[*decision.state].time);
+    if (!newer.empty()) proposal.risks.push_back(Remedy("newer data may exist: ").Then(newer));
+  }
+}
+
+// Says how the members that a restore leaves out can return.
+void AddGoneMembers(const ClusterSurvey& survey, const Decision& decision, Proposal& proposal) {
+  const bool is_kubeadm =
+      survey.distribution.empty() &&
+      std::ranges::any_of(survey.members, [](const MemberFacts& each) {
+        return each.host_facts && each.host_facts->runner == machine::Runner::kStaticPod;
+      });
+  const Indexes gone = decision.With({Condition::kGone});
+  if (is_kubeadm && !gone.empty()) {
+    proposal.AddStep(fmt::format(
+        "The cluster now has only {}. To bring back {}, delete each old Node with `kubectl delete "
+        "node`, reinstall its host or run `kubeadm reset` there, and join it with `kubeadm join "
+        "--control-plane`.",
+        Count(decision.to_restore.size(), "member"), survey.LabelsOf(gone)));
+  }
+  for (const std::size_t i : gone) {
     const std::string name = survey.members[i].Label();
     Remedy advice(" To add the host later, run ", {"recover", {"--host", name + "=SSH-TARGET"}},
                   ".");
     if (survey.has_workload) {
       advice = " To add it later, create its pod or container, and run the command again.";
     }
-    if (!survey.distribution.empty()) advice = {};  // only the distribution can add a host
+    if (is_kubeadm) advice = " To add the host later, use `kubeadm join --control-plane`.";
+    if (!survey.distribution.empty())
+      advice = {" To add the host later, see ", {"help", {survey.distribution}}, "."};
     proposal.risks.push_back(
         Remedy(name + " is not in the new cluster, which rejects its old data.").Then(advice));
   }
@@ -392,6 +416,7 @@ Proposal Propose(const ClusterSurvey& survey, const Decision& decision,
   if (plan) {
     AddPlan(survey, *plan, proposal);
     AddRisks(survey, decision, *plan, proposal);
+    AddGoneMembers(survey, decision, proposal);
     proposal.losses = {DescribeKeptState(survey, decision, *plan)};
   }
   const Indexes gone = decision.With({Condition::kGone});

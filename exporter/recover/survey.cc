@@ -8,6 +8,7 @@
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
 #include "exporter/machine/peer_checks.h"
+#include "exporter/machine/stored_member.h"
 #include "exporter/recover/database.h"
 #include "exporter/recover/direct_store.h"
 #include "exporter/recover/host_comparison.h"
@@ -23,20 +24,6 @@ namespace {
 
 // How long to wait for an election, in case the members have only just started.
 constexpr Seconds kElectionWait{8};
-
-// Returns the first host in the member's URLs that is safe to pass to ssh, or an empty string.
-std::string HostOf(const Member& member) {
-  for (const auto* urls : {&member.peer_urls, &member.client_urls}) {
-    for (const std::string& url : *urls) {
-      const Result<config::Endpoint> endpoint = config::ParseEndpoint(url);
-      const auto address = endpoint.ok() ? config::AddressOf(*endpoint) : std::nullopt;
-      if (address && HasOnly(address->host, ".:_-") && !address->host.starts_with('-')) {
-        return address->host;
-      }
-    }
-  }
-  return "";
-}
 
 class Surveyor {
  public:
@@ -59,8 +46,11 @@ class Surveyor {
       AddPlanned(*options_.plan);
     } else {
       AddFirstMembers();
-      if (all_.empty() && !options_.distribution.empty())
-        WARDEN_RETURN_IF_ERROR(AddMembersOfFile());
+      // A distribution's hosts may have no SSH, so the operator cannot specify them with --host.
+      if (all_.empty() && !options_.distribution.empty()) {
+        WARDEN_ASSIGN_OR_RETURN(Members listed, ReadMembersOfFile());
+        Add(std::move(listed));
+      }
     }
     WARDEN_RETURN_IF_ERROR(OpenAll());
     if (options_.plan) {
@@ -74,7 +64,9 @@ class Surveyor {
           "run the command on a member's host, or add --host NAME=SSH-TARGET. If etcd was removed, "
           "first recreate its service or container. After `kubeadm reset`, see ",
           {"help", {"kubernetes#after-kubeadm-reset"}});
-      return {Code::kNotFound, "no member of the cluster is known", remedy};
+      const Remedy of_distribution(". For a new host of a Kubernetes distribution, see ",
+                                   {"help", {"distributions"}});
+      return {Code::kNotFound, "no member of the cluster is known", remedy.Then(of_distribution)};
     }
     WARDEN_RETURN_IF_ERROR(CheckGone());
     ReadJournals();
@@ -159,26 +151,37 @@ class Surveyor {
     if (queries_directly_) survey_.own_view = view;
     Add(survey_.own_view.Listed());
     for (const BackupState& state : survey_.states) Add(state.members);
-    if (!options_.is_cluster_named && installed_.size() == 1) {
-      const machine::InstalledEtcd& own = installed_.front();
-      Members list = ParseMembers(own.initial_cluster);
-      list.push_back({.name = own.name, .peer_urls = own.peer_urls});
-      if (!own.is_hint && IsTargetCluster(list)) Add({list.back()});
-    }
+    if (!options_.is_cluster_named && installed_.size() == 1) AddOwnMember(installed_.front());
     for (const auto& [name, host] : options_.hosts) Add({{.name = name}});
   }
 
-  // A distribution's hosts may have no SSH, so the operator cannot specify them with --host.
-  Status AddMembersOfFile() {
+  void AddOwnMember(const machine::InstalledEtcd& own) {
+    Members list = ParseMembers(own.initial_cluster);
+    list.push_back({.name = own.name, .peer_urls = own.peer_urls});
+    if (own.is_hint || !IsTargetCluster(list)) return;
+    if (own.distribution.empty() || !own.peer_urls.empty()) return Add({list.back()});
+
+    // A stopped distribution may not reveal its peer URL. The data or the snapshot can have it.
+    const auto is_local = [&](const MemberFacts& each) { return IsLocal(each.member); };
+    Add(MembersOf(machine::ReadStoredMember(env_.files, own.data_dir, own.wal_dir).members));
+    if (std::ranges::any_of(all_, is_local)) return;
+    // The snapshot may be from another cluster, so its other hosts are not contacted.
+    const auto listed = ReadMembersOfFile().IgnoreError("the planner reports an unusable file");
+    for (const Member& each : listed.value_or(Members())) {
+      if (IsLocal(each)) return Add({each});
+    }
+    Add({{.name = own.name, .client_urls = own.listen_client_urls}});
+  }
+
+  Result<Members> ReadMembersOfFile() const {
     const recovery_point::Request& named = options_.source;
-    if (named.source.empty() || recovery_point::NamesBackup(named.source)) return {};
+    if (named.source.empty() || recovery_point::NamesBackup(named.source)) return Members();
     WARDEN_ASSIGN_OR_RETURN(
         const offsite::UnpackedFile unpacked,
         recovery_point::Unpack(env_.files, named.source, named.fetch.identity_file, env_.progress,
                                env_.stop));
     WARDEN_ASSIGN_OR_RETURN(const Database snapshot, Database::Open(env_.files, unpacked.path()));
-    Add(MembersOf(snapshot.keys().contents().members));
-    return {};
+    return MembersOf(snapshot.keys().contents().members);
   }
 
   Status OpenAll() {
@@ -475,6 +478,19 @@ class Surveyor {
 };
 
 }  // namespace
+
+std::string HostOf(const Member& member) {
+  for (const auto* urls : {&member.peer_urls, &member.client_urls}) {
+    for (const std::string& url : *urls) {
+      const Result<config::Endpoint> endpoint = config::ParseEndpoint(url);
+      const auto address = endpoint.ok() ? config::AddressOf(*endpoint) : std::nullopt;
+      if (address && HasOnly(address->host, ".:_-") && !address->host.starts_with('-')) {
+        return address->host;
+      }
+    }
+  }
+  return "";
+}
 
 Status SurveyCluster(AgentPool& agents, const Options& options, const Env& env,
                      const std::string& only) {

@@ -16,4 +16,7 @@ Status SurveyCluster(AgentPool& agents, const Options& options, const Env& env,
 // Replaces the member's `view` with a new one from its host.
 Status RefreshLiveView(AgentPool& agents, std::size_t index);
 
+// Returns the first host in the member's URLs that is safe to pass to ssh, or an empty string.
+std::string HostOf(const Member& member);
+
 }  // namespace warden::recover

@@ -144,6 +144,23 @@ TEST_F(InstalledTest, IsWithinK3sAndRke2) {
   EXPECT_EQ(FindOne().data_dir, "/srv/rke2/server/db/etcd");
 }
 
+TEST_F(InstalledTest, FollowsTheDatastoreSettingsOfRke2) {
+  Put(disk_, "/etc/systemd/system/rke2-server.service", "[Service]\nExecStart=/bin/rke2 server\n");
+  EXPECT_EQ(FindOne().snapshot_dir, "/var/lib/rancher/rke2/server/db/snapshots");
+  EXPECT_EQ(FindOne().name, "db-1");
+  EXPECT_TRUE(FindClientAccess(disk_, Find(), "db-1").empty()) << "it has never started";
+  const auto configure = [&](const std::string& text) {
+    ASSERT_TRUE(disk_.MakeDirectories("/etc/rancher/rke2").ok());
+    ASSERT_TRUE(WriteAtomically(disk_, "/etc/rancher/rke2/config.yaml", text).ok());
+  };
+  configure("etcd-snapshot-dir: /mnt/snapshots\ndisable-etcd: false\n");
+  EXPECT_EQ(FindOne().snapshot_dir, "/mnt/snapshots");
+  configure("disable-etcd: true\n");
+  EXPECT_TRUE(Find().empty());
+  configure("datastore-endpoint: postgres://db/rke2\n");
+  EXPECT_TRUE(Find().empty());
+}
+
 TEST_F(InstalledTest, HasThePeerUrlOfAK3sThatHasJoined) {
   Put(disk_, "/etc/systemd/system/k3s.service", "[Service]\nExecStart=/bin/k3s server\n");
   Put(disk_, "/var/lib/rancher/k3s/server/db/etcd/name", "b-1");

@@ -429,6 +429,46 @@ TEST_F(DecideTest, WithoutDataAndBackupsNothingIsDone) {
   EXPECT_TRUE(Refuses("--from FILE"));
 }
 
+TEST_F(DecideTest, WithoutDataTheNewestSnapshotOfTheDistributionIsSuggested) {
+  SetDamage({0, 1, 2}, Damage::kErased);
+  ClusterSurvey& survey = Survey();
+  survey.distribution = "k3s";
+  survey.members[1].host = "10.0.0.2";
+  HostOfMember(survey, 0).native_snapshot = {"/db/older", WallTime(Seconds(1))};
+  HostOfMember(survey, 1).native_snapshot = {"/db/newer", WallTime(Seconds(2))};
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Refuses("recover --from /db/newer` on b"));
+  EXPECT_FALSE(Refuses("no backup"));
+}
+
+TEST_F(DecideTest, ARestoreMentionsOnlyANewerSnapshotOfTheDistribution) {
+  SetDamage({0, 1, 2}, Damage::kErased);
+  Archive(100);
+  ClusterSurvey& survey = Survey();
+  survey.states.front().time = WallTime(Seconds(100));
+  for (const int written : {99, 101}) {
+    HostOfMember(survey, 0).native_snapshot = {"/db/own", WallTime(Seconds(written))};
+    const std::string text = TextOf(Propose(survey, Decide(survey, {}), {}, restore::Plan()));
+    EXPECT_EQ(text.find("--from /db/own") != std::string::npos, written > 100) << text;
+  }
+}
+
+TEST_F(DecideTest, AGoneKubeadmNodeReturnsWithKubeadmJoin) {
+  At(1).is_gone = At(2).is_gone = true;
+  ClusterSurvey& survey = Survey();
+  const auto describe = [&] {
+    const Proposal proposal = Propose(survey, Decide(survey, {}), {}, restore::Plan());
+    std::string text = TextOf(proposal);
+    for (const NextStep& step : proposal.next_steps) text += "\nNEXT " + step.text.Format();
+    return text;
+  };
+  EXPECT_TRUE(testing::HasParts(describe(), {"--host b=SSH-TARGET"}));
+  HostOfMember(survey, 0).runner = machine::Runner::kStaticPod;
+  EXPECT_TRUE(testing::HasParts(describe(), {"NEXT The cluster now has only 1 member",
+                                             "kubectl delete node", "kubeadm join"}));
+  EXPECT_EQ(describe().find("SSH-TARGET"), std::string::npos);
+}
+
 // Executes the printed steps of one member, with shell functions in place of the distribution.
 // The data is behind a symlink: as with a mount point, renaming the path does not empty the disk.
 class PrintedSteps : public ::testing::TestWithParam<std::string> {
