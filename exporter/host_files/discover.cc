@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <system_error>
 
 #include "exporter/base/host.h"
@@ -87,6 +88,8 @@ bool AddEtcdServices(Files& files, Selection& selection) {
     if (etcd.runner == machine::Runner::kProcess) continue;
     has_service = true;
     if (!etcd.is_in_container) AddEtcdSettings(files, etcd, selection);
+    std::ranges::copy(etcd.control_plane_files, std::back_inserter(selection.paths));
+    if (!etcd.control_plane_files.empty()) selection.has_api_server = true;
   }
   return has_service;
 }
@@ -105,9 +108,9 @@ void FindMissingManifests(Files& files, const std::vector<machine::StaticPod>& c
   if (exists("controller-manager.conf") && exists("scheduler.conf"))
     expected = {"kube-apiserver", "kube-controller-manager", "kube-scheduler"};
   const auto api_server = find("kube-apiserver");
-  selection.has_api_server = api_server != containers.end();
+  if (api_server != containers.end()) selection.has_api_server = true;
   const std::string* servers =
-      selection.has_api_server ? api_server->Flag("etcd-servers") : nullptr;
+      api_server != containers.end() ? api_server->Flag("etcd-servers") : nullptr;
   const auto is_loopback = [](std::string_view url) {
     return machine::IsLoopbackUrl(std::string(url));
   };

@@ -27,6 +27,12 @@ inline constexpr const char* kK0s = "k0s";
 inline constexpr const char* kOpenShift = "openshift";
 inline constexpr const char* kTalos = "talos";
 
+// k0s is an ordinary service whose data directory can be replaced. The other distributions keep
+// state of their own about etcd, so only their commands restore it.
+inline bool RestoresItself(std::string_view distribution) {
+  return !distribution.empty() && distribution != kK0s;
+}
+
 class Supervisor;
 
 // What stops and starts an etcd. For a distribution, this is the distribution's unit or manifest.
@@ -74,6 +80,8 @@ struct InstalledEtcd {
   std::string distribution = {};  // one of the names above; empty: none
   Files::Path distribution_binary = {};  // as in its unit, such as /opt/rke2/bin/rke2
   Files::Path snapshot_dir = {};         // where K3s or RKE2 saves snapshots of its own
+  // What the API server of k0s needs besides etcd's data. Empty if that is unknown.
+  std::vector<Files::Path> control_plane_files = {};
   Status systemd_failure = {};    // why systemd has not confirmed the unit files
 };
 

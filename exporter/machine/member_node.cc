@@ -354,7 +354,7 @@ Result<std::unique_ptr<MemberNode>> OpenNode(const InstalledEtcd& etcd,
                                              const NodeContext& context) {
   switch (etcd.runner) {
     case Runner::kService:
-      if (etcd.settings_files.empty()) break;
+      if (etcd.settings_files.empty() && etcd.distribution != kK0s) break;
       return std::unique_ptr<MemberNode>(std::make_unique<ServiceNode>(etcd, options, context));
     case Runner::kStaticPod:
       if (etcd.settings_files.empty()) break;

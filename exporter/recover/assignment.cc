@@ -96,7 +96,7 @@ class Assigner {
             remedy.Then({". On a reinstalled Kubernetes node, first restore its files with `files "
                          "extract`; see ",
                          {"help", {"lost-control-plane"}}});
-      } else if (options_.uses_ssh && survey_.distribution.empty()) {
+      } else if (options_.uses_ssh && !survey_.needs_handover) {
         remedy = remedy.Then(". Without SSH, `recover --no-ssh` prints the commands for each host");
       }
       RefuseUnknown(i, remedy);
@@ -121,7 +121,7 @@ class Assigner {
   }
 
   bool IsRestoredManually(const MemberFacts& member) const {
-    return !options_.uses_ssh && survey_.distribution.empty() && !member.host_facts &&
+    return !options_.uses_ssh && !survey_.needs_handover && !member.host_facts &&
            !member.host.empty() && !member.member.name.empty() && !member.member.peer_urls.empty();
   }
 
@@ -240,7 +240,8 @@ class Assigner {
   bool RefuseStart(std::size_t i) {
     const MemberFacts& member = members_[i];
     const HostFacts& host_facts = member.host_facts.value();
-    if (!host_facts.distribution.empty()) return RefuseAll(i, {ExplainManagedStart(host_facts)});
+    if (machine::RestoresItself(host_facts.distribution))
+      return RefuseAll(i, {ExplainManagedStart(host_facts)});
     if (member.readiness && RefuseAll(i, member.readiness->start)) return true;
     // A rolled-back member can start once the leader that tracked its progress is gone.
     const bool is_rolled_back =

@@ -96,6 +96,12 @@ bool ClusterSurvey::Works(const MemberFacts& member) const {
   return live != nullptr && live->works;
 }
 
+// A smaller cluster loses its quorum when one member fails, so it is rebuilt instead. A
+// distribution replaces its members itself.
+bool ClusterSurvey::CanReplace(const Indexes& working) const {
+  return working.size() >= 3 && distribution.empty();
+}
+
 std::string ClusterSurvey::LabelsOf(const Indexes& indexes) const {
   std::vector<std::string> names;
   names.reserve(indexes.size());

@@ -85,11 +85,14 @@ struct ClusterSurvey {
   WallTime now{};
   bool has_workload = false;      // the members run in pods or containers, so SSH is not used
   std::string distribution = {};  // the Kubernetes distribution that manages etcd, if any
+  bool needs_handover = false;    // no member is changed; see handover.h
 
   // Returns a view in which the member works, or else one in which it responds, or else nullptr.
   const LiveView* ViewOf(const MemberFacts& member) const;
   const LiveMember* LiveOf(const MemberFacts& member) const;
   bool Works(const MemberFacts& member) const;
+  // Whether `recover` could replace one of these members while the others keep working.
+  bool CanReplace(const Indexes& working) const;
   // Returns the sorted names, such as "etcd-1, etcd-2".
   std::string LabelsOf(const Indexes& indexes) const;
   // "3 min ago"

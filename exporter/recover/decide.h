@@ -37,9 +37,6 @@ enum class Strategy : std::uint8_t {
 // The name in JSON output, where the field is called "way".
 std::string_view StrategyName(Strategy strategy);
 
-// A smaller cluster loses its quorum when one member fails, so it is rebuilt instead.
-inline constexpr std::size_t kMembersToReplaceOne = 3;
-
 // The subset of Options (options.h) that affects the decision.
 struct DecisionOptions {
   bool has_restore_source = false;  // the operator chose a backup, file, time, revision or plan

@@ -55,9 +55,9 @@ class RestoreSteps {
   }
   // Moves the contents, because the directory can be a mount point or a symlink to another disk.
   // That includes lost+found: etcd restores only into an empty directory.
-  std::string MoveAside(const Files::Path& from, const Files::Path& beside) const {
+  std::string MoveAside(const Files::Path& from) const {
     const std::string path = ShellWord(from.string());
-    const std::string aside = ShellWord(beside.string() + aside_suffix_);
+    const std::string aside = ShellWord(from.string() + aside_suffix_);
     return "mkdir -p -m 700 " + aside + " && ( test ! -e " + path + " || find -H " + path +
            " -mindepth 1 -maxdepth 1 -exec mv -t " + aside + " {} + )";
   }
@@ -69,12 +69,10 @@ class RestoreSteps {
 
   Files::Path DataDirOf(const MemberFacts& member) const {
     if (member.host_facts) return member.host_facts->data_dir;
-    return distribution_ == machine::kK0s ? "/var/lib/k0s/etcd"
-                                          : "/var/lib/rancher/" + distribution_ + "/server/db/etcd";
+    return "/var/lib/rancher/" + distribution_ + "/server/db/etcd";
   }
   std::string UnitOf(const MemberFacts& member) const {
     if (member.host_facts) return ShellWord(member.host_facts->source);
-    if (distribution_ == machine::kK0s) return "k0scontroller.service";
     return distribution_ == machine::kRke2 ? "rke2-server.service" : "k3s.service";
   }
 
@@ -111,37 +109,16 @@ class RestoreSteps {
                      "check that its settings have the token and `server: https://" +
                          config::Format({NodeAddressOf(first_), is_rke2 ? kRke2Port : kK3sPort}) +
                          "` or a load balancer. Without a server, it bootstraps an empty cluster.");
-      const Files::Path database = DataDirOf(each).parent_path();
-      AddCommand(each, MoveAside(database, database) + ThenStart(each));
+      AddCommand(each, MoveAside(DataDirOf(each).parent_path()) + ThenStart(each));
     }
   }
 
-  // `k0s restore` reads a tar archive with the snapshot and the configuration. It keeps the host's
-  // certificates if the archive has none.
+  // Only --distribution leads here, because `recover` can restore k0s itself.
   void AddK0s() {
-    const auto top = [&](const MemberFacts& each) { return DataDirOf(each).parent_path(); };
-    const auto flag = [&](const MemberFacts& each) {
-      return " --data-dir=" + ShellWord(top(each).string());
-    };
-    for (const MemberFacts& each : members_) AddCommand(each, "systemctl stop " + UnitOf(each));
-    AddInstruction(first_, "copy its configuration, usually /etc/k0s/k0s.yaml, to k0s.yaml in " +
-                               directory_ +
-                               ". If it has none, write the output of `k0s config create` there.");
-    AddCommand(first_, "cd " + directory_ + " && tar -czf k0s.tar.gz k0s.yaml " +
-                           snapshot_.filename().string());
-    AddCommand(first_, MoveAside(DataDirOf(first_), top(first_)) + " && cd " + directory_ +
-                           " && k0s restore" + flag(first_) +
-                           " --config-out=restored.yaml k0s.tar.gz" + ThenStart(first_));
-    for (const MemberFacts& each : others_) {
-      AddCommand(each, MoveAside(DataDirOf(each), top(each)) + " && k0s reset" + flag(each));
-      AddInstruction(each,
-                     "if " + ShellWord(DataDirOf(each).string()) +
-                         " was a mount point or a symlink, set it up again: the reset removes it.");
-      AddInstruction(
-          each, "make a token on " + first_.Label() + " with `k0s token create --role=controller" +
-                    flag(first_) +
-                    "`. Then install the controller as before, with this token in --token-file.");
-    }
+    AddInstruction(first_,
+                   "install etcd-warden. If it has no SSH access to the other controllers, add "
+                   "--no-ssh to the next command.");
+    AddCommand(first_, FormatInvocation({"recover", {"--from", snapshot_.string()}}));
   }
 
   void AddOpenShift() {

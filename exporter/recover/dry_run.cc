@@ -79,7 +79,7 @@ Status PreviewRebuild(AgentPool& agents, const Decision& decision, const Options
     };
     note(agents.Ask(i, {.step = Step::kCheckSalvage}, {.prefixes_errors = false}).status());
     // A distribution restores the snapshot with its own commands.
-    if (agents.survey().distribution.empty()) {
+    if (!agents.survey().needs_handover) {
       note(journal.ok() ? coordinator.PreviewMember(i, decision, *journal) : journal.status());
     }
     return Status();
@@ -107,7 +107,7 @@ Result<Indexes> DryRunAllStrategies(AgentPool& agents, const Decision& decision,
   WARDEN_RETURN_IF_ERROR(CollectReadiness(agents, decision));
   WARDEN_RETURN_IF_ERROR(PreviewRebuild(agents, decision, options, env));
   const Indexes working = decision.With({Condition::kWorking});
-  if (working.size() < kMembersToReplaceOne) return working;
+  if (!agents.survey().CanReplace(working)) return working;
   for (const std::size_t i : working) PreviewReplacement(agents, i, working, options);
   return working;
 }
@@ -136,7 +136,7 @@ void AddReadiness(const ClusterSurvey& survey, const Indexes& members, Proposal&
       (faults.empty() ? passed : failed).emplace_back(method);
     };
     judge("started", ready.start, {});
-    if (members.size() >= kMembersToReplaceOne) judge("replaced", ready.replace, ready.login);
+    if (survey.CanReplace(members)) judge("replaced", ready.replace, ready.login);
     judge("rebuilt", ready.rebuild, ready.login);
     const std::string result =
         failed.empty() ? "can be " + JoinWithOr(passed) : "cannot be " + JoinWithOr(failed);

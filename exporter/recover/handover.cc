@@ -96,9 +96,10 @@ Status ProposeHandover(const ClusterSurvey& survey, const Decision& decision,
   const Files::Path file = HandoverFile(plan, distribution);
   const std::vector<MemberFacts> members = ListStayingMembers(survey, decision);
   proposal.strategy = kHandoverStrategy;
-  proposal.reasons.push_back(title + " manages this etcd, so only its own commands restore it.");
-  proposal.action = "Write the state to " + file.string() + ", and print the commands of " + title +
-                    ". No member is changed.";
+  if (machine::RestoresItself(distribution))
+    proposal.reasons.push_back(title + " manages this etcd, so only its own commands restore it.");
+  proposal.action = "Write the state to " + file.string() + ", and print the commands for " +
+                    title + ". No member is changed.";
   proposal.outcome = "The state is in " + file.string() +
                      ". The cluster is NOT restored until you have taken these steps, as root. "
                      "Stop if one fails:";

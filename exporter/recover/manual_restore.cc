@@ -36,13 +36,17 @@ class ManualSteps {
 
   std::vector<NextStep> ForServices() {
     const std::string unit = ShellWord(local_.source);
-    steps_.push_back({"Stop all etcd clients, including any Kubernetes API servers."});
+    // k0s stops and starts its API server, and its members accept only local clients.
+    const bool is_k0s = local_.distribution == machine::kK0s;
+    if (!is_k0s) steps_.push_back({"Stop all etcd clients, including any Kubernetes API servers."});
     for (const auto& each : plan_.places) RunOn(each.name, "systemctl stop " + unit);
     RestoreOnAll({});
     // etcd tells systemd that it is ready only once it has a quorum.
     for (const auto& each : plan_.places) RunOn(each.name, "systemctl start --no-block " + unit);
-    RunOn(local_.member.name, check_);
-    steps_.push_back({"Start the clients."});
+    for (const auto& each : plan_.places) {
+      if (is_k0s || each.name == local_.member.name) RunOn(each.name, check_);
+    }
+    if (!is_k0s) steps_.push_back({"Start the clients."});
     return steps_;
   }
 
@@ -185,7 +189,8 @@ Status ProposeManualRestore(const ClusterSurvey& survey, const Decision& decisio
   const Invocation check{.command = "restore check",
                          .arguments = {"--plan", (directory / kManualPlanName).string(),
                                        "--snapshot", (directory / kManualSnapshotName).string()},
-                         .runs_elsewhere = !options.destination_arguments.empty()};
+                         .runs_elsewhere = !options.destination_arguments.empty() ||
+                                           survey.distribution == machine::kK0s};
   const HostFacts& host_facts = local.host_facts.value();
   ManualSteps steps(plan, host_facts, env.progress.printer()(check));
   if (saved_files.empty()) {

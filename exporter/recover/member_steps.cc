@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "exporter/base/log.h"
+#include "exporter/base/shell_word.h"
 #include "exporter/machine/supervised_node.h"
 #include "exporter/restore/check/reference.h"
 #include "exporter/restore/undo.h"
@@ -90,6 +91,10 @@ Status MemberSteps::ShowLog() const {
 }
 
 Status MemberSteps::Preview(const AgentRequest& request) const {
+  if (etcd.distribution == machine::kK0s && etcd.peer_urls.empty()) {
+    return Refusal("k0s has not run at this host's address yet, so its peer URL is unknown",
+                   "run `systemctl start " + ShellWord(etcd.source) + "` there, and try again");
+  }
   WARDEN_ASSIGN_OR_RETURN(restore::RunOptions run, RunOf(*this, request));
   WARDEN_ASSIGN_OR_RETURN(restore::Journal journal, FindRun(*this, request));
   if (journal.is_over()) journal = {};

@@ -24,7 +24,8 @@ Status CheckNotReadOnly(const Files::Path& directory) {
 }  // namespace
 
 Status CheckIsManaged(const machine::InstalledEtcd& etcd) {
-  if (!etcd.settings_files.empty() || etcd.supervisor) return {};
+  if (!etcd.settings_files.empty() || etcd.supervisor || etcd.distribution == machine::kK0s)
+    return {};
   return Refusal(
       "the command cannot stop and start " + etcd.source + ", because " +
           (etcd.unknown.empty() ? "it does not have its own service or static pod" : etcd.unknown),

@@ -246,8 +246,8 @@ Status Recovery::PreviewRestore() {
 Status Recovery::CheckReadiness() {
   WARDEN_ASSIGN_OR_RETURN(const Indexes members,
                           DryRunAllStrategies(*agents_, decision_, options_, env_));
-  const bool is_self_managed = agents_->survey().distribution.empty();
-  (is_self_managed ? AddReadiness : AddHandoverReadiness)(agents_->survey(), members, proposal_);
+  const ClusterSurvey& survey = agents_->survey();
+  (survey.needs_handover ? AddHandoverReadiness : AddReadiness)(survey, members, proposal_);
   return {};
 }
 
@@ -276,7 +276,7 @@ Status Recovery::ProposeNewRecovery() {
   proposal_ = Propose(agents_->survey(), decision_, options_.decision_options(), shown);
   if (!planned.ok()) proposal_.strategy = StrategyName(Strategy::kNone);
   WARDEN_RETURN_IF_ERROR(planned);
-  if (plan_ && proposal_.changes() && !agents_->survey().distribution.empty()) {
+  if (plan_ && proposal_.changes() && agents_->survey().needs_handover) {
     return ProposeHandover(agents_->survey(), decision_, *plan_, env_, proposal_);
   }
   if (plan_ && proposal_.changes()) {

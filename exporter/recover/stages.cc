@@ -122,8 +122,10 @@ Status RestoreCoordinator::Compare(const Indexes& members, const Journal& journa
                   " since the restore");
     return {};
   }
+  // The members of k0s accept only local clients, so each host checks its own.
+  const bool is_k0s = agents_.survey().distribution == machine::kK0s;
   return agents_.AskAll(
-      "Compare the cluster with the plan", {members.front()},
+      "Compare the cluster with the plan", is_k0s ? members : Indexes{members.front()},
       {.step = Step::kCheck, .members = agents_.MembersAt(members), .journal = journal});
 }
 

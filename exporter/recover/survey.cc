@@ -76,6 +76,8 @@ class Surveyor {
       const std::string& found = all_[i].host_facts.value().distribution;
       if (!found.empty()) survey_.distribution = found;
     }
+    survey_.needs_handover =
+        !options_.distribution.empty() || machine::RestoresItself(survey_.distribution);
     return only_.empty() ? QueryAll() : Status();
   }
 

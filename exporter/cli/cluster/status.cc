@@ -403,7 +403,10 @@ void SuggestLeader(diagnosis::Verdict& verdict) {
   verdict.unchecked.push_back(
       {.severity = Severity::kNotChecked,
        .subject = "members",
-       .found = "all members can be checked only on the host of the leader, " + leader->Label()});
+       .found = "this host cannot see all members; only that of the leader, " + leader->Label() +
+                ", can",
+       .advice = {"to check them from here over SSH, run ",
+                  {.command = "recover", .arguments = {"--dry-run"}, .needs_root = true}}});
 }
 
 int RunStatus(Console& console, const StatusFlags& flags) {

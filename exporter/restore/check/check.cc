@@ -122,6 +122,8 @@ Finding Judgement::Leader() const {
       return Say(Severity::kOk, NameOf(*member));
     }
   }
+  if (answers_.hidden.contains(*leaders.begin()))
+    return Say(Severity::kOk, NameOf(*leaders.begin()));
   return Say(Severity::kError, "the leader " + FormatId(*leaders.begin()) + " is not responding",
              true);
 }

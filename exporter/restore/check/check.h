@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -60,6 +61,7 @@ struct ClusterAnswers {
   std::uint64_t cluster_id = 0;        // the expected one or, without a plan, the main one; 0: none
   std::vector<MemberAnswers> members;  // whoever answered, once, of other clusters as well
   std::vector<SilentEndpoint> silent;
+  std::set<std::uint64_t> hidden;        // members that listen only on the loopback of another host
   std::optional<etcd::MemberList> list;  // of this cluster; nullopt: nobody told it
   std::int64_t hashed_revision = 0;      // that `hash` was asked for; 0: each member's newest
   etcd::RpcOutcome<bool> auth;           // whether users are asked for

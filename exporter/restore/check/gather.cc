@@ -47,6 +47,9 @@ class Look {
     if (main == answers_.cluster_id) answers_.list = etcd::AgreedMembers(view, planned);
     for (const etcd::EndpointView& endpoint : view.endpoints) Add(endpoint);
     const diagnosis::Verdict verdict = diagnosis::Diagnose({.view = view, .cluster_id = planned});
+    for (const diagnosis::MemberVerdict& each : verdict.members) {
+      if (each.is_hidden && each.listed) answers_.hidden.insert(each.listed->id);
+    }
     for (MemberAnswers* member : Ours()) {
       const diagnosis::MemberVerdict* found = verdict.Find(member->identity.member_id);
       if (found != nullptr && found->state == diagnosis::MemberState::kFails)

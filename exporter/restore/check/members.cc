@@ -81,9 +81,12 @@ Finding JudgeMembers(const ExpectedCluster& expected, const ClusterAnswers& answ
   const etcd::MemberList wanted = WantedMembers(expected, answers);
   std::vector<std::string> problems = Strangers(wanted, answers);
   std::size_t answered = 0;
+  std::vector<std::string> hidden;
   for (const etcd::Member& member : wanted) {
     if (Answered(answers, member.id)) {
       ++answered;
+    } else if (answers.hidden.contains(member.id)) {
+      hidden.push_back(member.name);
     } else {
       problems.push_back(WhyMissing(member, answers));
     }
@@ -109,7 +112,9 @@ Finding JudgeMembers(const ExpectedCluster& expected, const ClusterAnswers& answ
   if (expected.cluster) found += ", with the planned IDs";
   found += " (cluster " + FormatId(answers.cluster_id) + ")";
   if (!expected.cluster) found += "; without a plan, their IDs cannot be checked";
-  return {.found = found};
+  if (hidden.empty()) return {.found = found};
+  return {.severity = Severity::kNotChecked,
+          .found = found + "; only a check on its own host can reach " + Join(hidden, " or ")};
 }
 
 }  // namespace warden::restore

@@ -121,15 +121,14 @@ std::string DescribeStop(const Plan& plan) {
          "     that still runs serves the old data.\n";
 }
 
-// A distribution starts etcd itself and has its own restore procedure, which `recover` knows.
+// A distribution starts etcd itself, and `recover` knows how to restore each one.
 std::string ReferToRecover(const Plan& plan, const TextOptions& options) {
   const std::string& id = plan.snapshot.backup_id;
   Invocation recover{"recover", {"--dry-run", "--from", id.empty() ? plan.snapshot.file : id}};
   if (plan.moment)
     recover.arguments.push_back(fmt::format("--at-revision={}", plan.moment->revision));
-  return fmt::format(
-      "\nThis etcd is managed by {}, which has its own restore steps. To see them, run:\n  {}\n",
-      plan.distribution, options.printer(recover));
+  return fmt::format("\nThis etcd is managed by {}. To see how to restore it, run:\n  {}\n",
+                     plan.distribution, options.printer(recover));
 }
 
 std::string DescribeSteps(const Plan& plan, const TextOptions& options) {

@@ -179,6 +179,20 @@ TEST(RecoveryChecks, AreVerifiedWithEvidence) {
   EXPECT_EQ(recovery.Headline(), "Recoverable: RPO 6 s, RTO 1.7 s.");
 }
 
+TEST(RecoveryChecks, AnIntactBackupCountsIfNoQuorumCanEverBeAsked) {
+  Installation installation;
+  for (auto& each : installation.backups.listing.backups) each.attestation = {.voters = 3};
+  installation.verdict.voters = 3;
+  installation.verdict.members.resize(3);
+  for (auto& each : installation.verdict.members) each.listed.emplace();
+  installation.verdict.members[1].is_hidden = true;
+  EXPECT_EQ(installation.Assess()[CheckId::kData].state, CheckState::kNotChecked);
+  installation.verdict.members[2].is_hidden = true;
+  const RecoveryCheck check = installation.Assess()[CheckId::kData];
+  EXPECT_EQ(check.state, CheckState::kVerified);
+  EXPECT_NE(check.text.find("not compared"), std::string::npos) << check.text;
+}
+
 TEST(RecoveryChecks, EachChangeAffectsItsCheck) {
   for (const std::vector<Change>& changes : {ListFailures(), ListUnknowns()}) {
     for (const Change& change : changes) {

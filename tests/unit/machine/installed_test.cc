@@ -177,7 +177,25 @@ TEST_F(InstalledTest, IsWithinAK0sThatHasItsCertificate) {
   const InstalledEtcd etcd = FindOne();
   EXPECT_EQ(etcd.data_dir, "/srv/k0s/etcd");
   EXPECT_EQ(etcd.user, "etcd");
-  EXPECT_TRUE(etcd.settings_files.empty()) << "no command may edit or start it";
+  EXPECT_TRUE(etcd.settings_files.empty()) << "no command may edit it";
+  EXPECT_EQ(etcd.name, "db-1");
+  EXPECT_EQ(etcd.control_plane_files, std::vector<Path>{"/srv/k0s/pki"});
+}
+
+TEST_F(InstalledTest, FollowsTheConfigurationOfK0s) {
+  Put(disk_, "/etc/systemd/system/k0scontroller.service",
+      "[Service]\nExecStart=/usr/local/bin/k0s controller -c /etc/own.yaml\n");
+  Put(disk_, "/var/lib/k0s/pki/etcd/server.crt", "");
+  Put(disk_, "/etc/own.yaml",
+      "spec:\n  storage: {etcd: {extraArgs: {name: m1}}}\n"
+      "  api: {extraArgs: {encryption-provider-config: /etc/keys.yaml}}\n");
+  EXPECT_EQ(FindOne().name, "m1");
+  EXPECT_EQ(FindOne().control_plane_files,
+            (std::vector<Path>{"/var/lib/k0s/pki", "/etc/own.yaml", "/etc/keys.yaml"}));
+  for (const char* text : {"spec: [", "spec: {api: {rawArgs: [--a=b]}}"}) {
+    ASSERT_TRUE(WriteAtomically(disk_, "/etc/own.yaml", text).ok());
+    EXPECT_TRUE(FindOne().control_plane_files.empty()) << text;
+  }
 }
 
 TEST_F(InstalledTest, IsAskedWithTheCertificatesOfTalos) {

@@ -453,6 +453,21 @@ TEST_F(DecideTest, ARestoreMentionsOnlyANewerSnapshotOfTheDistribution) {
   }
 }
 
+TEST_F(DecideTest, OnlyAStoppedK0sIsStartedAndNoDistributionIsReplaced) {
+  for (const std::string distribution : {"k0s", "k3s", "rke2", "openshift"}) {
+    const auto choose = [&](Damage damage) {
+      SetWorking({0, 1});
+      SetDamage({2}, damage);
+      for (MemberFacts& each : Survey().members)
+        each.host_facts.value().distribution = distribution;
+      return Choose();
+    };
+    EXPECT_EQ(choose(Damage::kNone), distribution == "k0s" ? "start" : "none");
+    EXPECT_EQ(choose(Damage::kErased), "none");
+    EXPECT_TRUE(Refuses("help " + distribution));
+  }
+}
+
 TEST_F(DecideTest, AGoneKubeadmNodeReturnsWithKubeadmJoin) {
   At(1).is_gone = At(2).is_gone = true;
   ClusterSurvey& survey = Survey();
@@ -480,15 +495,14 @@ class PrintedSteps : public ::testing::TestWithParam<std::string> {
     std::filesystem::create_directory_symlink(dir_ / "disk", link_);
   }
 
-  // Whether the member was started or reset. Like a paste, this continues after a failed step.
+  // Whether the member was started. Like a paste, this continues after a failed step.
   bool Proceeds(const std::string& name, const std::string& overrides = "") {
     std::vector<MemberFacts> members = {{.member = {.name = "a"}}, {.member = {.name = "b"}}};
     for (MemberFacts& each : members) {
-      each.host_facts.emplace().data_dir = is_k0s_ ? link_ : link_ / "etcd";
+      each.host_facts.emplace().data_dir = link_ / "etcd";
     }
     std::string script =
         "systemctl() { [ $1 = stop ] || touch proceeded; }\n"
-        "k0s() { [ $1 = restore ] || touch proceeded; }\n"
         "k3s() { :; }; rke2() { :; }; rke2-killall.sh() { :; }\n" +
         overrides;
     const std::string prefix = "On " + name + ": ";
@@ -503,9 +517,8 @@ class PrintedSteps : public ::testing::TestWithParam<std::string> {
   }
 
   const warden::testing::TempDir dir_;
-  const bool is_k0s_ = GetParam() == "k0s";
-  const Files::Path link_ = dir_ / (is_k0s_ ? "data dir/etcd" : "data dir/server/db");
-  const Files::Path aside_ = (is_k0s_ ? link_.parent_path() : link_).string() + ".pre-restore-1";
+  const Files::Path link_ = dir_ / "data dir/server/db";
+  const Files::Path aside_ = link_.string() + ".pre-restore-1";
 };
 
 TEST_P(PrintedSteps, EmptyTheDiskAndKeepTheOldData) {
@@ -528,7 +541,7 @@ TEST_P(PrintedSteps, WorkOnAHostWithoutData) {
   EXPECT_TRUE(Proceeds("b"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Distributions, PrintedSteps, ::testing::Values("k3s", "rke2", "k0s"));
+INSTANTIATE_TEST_SUITE_P(Distributions, PrintedSteps, ::testing::Values("k3s", "rke2"));
 
 TEST(Rke2Steps, UseTheDirectoriesOfTheHost) {
   MemberFacts member{.member = {.name = "a"}};

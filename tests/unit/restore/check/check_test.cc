@@ -61,6 +61,19 @@ TEST(RestoreCheck, PassesAClusterThatIsWhatWasPlanned) {
   testing::ExpectGoldenText("restore/check-passed", Join(lines, "\n") + "\n");
 }
 
+TEST(RestoreCheck, SaysWhichMembersListenOnlyOnTheirOwnHosts) {
+  for (const std::size_t local : {0, 1, 2}) {
+    ClusterAnswers answers = MakeAllAnswers();
+    answers.members = {answers.members[local]};
+    EXPECT_FALSE(AllOk(Judge(MakeExpected(), answers)));
+    answers.hidden = {kMemberIds[(local + 1) % 3], kMemberIds[(local + 2) % 3]};
+    const Findings report = Judge(MakeExpected(), answers);
+    EXPECT_TRUE(AllOk(report)) << FirstProblem(report);
+    EXPECT_EQ(Find(report, "members").severity, Severity::kNotChecked);
+    EXPECT_EQ(Find(report, "snapshot-hash").severity, Severity::kOk);
+  }
+}
+
 TEST(RestoreCheck, WantsEveryMemberOfThePlanAndNobodyElse) {
   const auto silent = [](World& world, const std::string& why, bool refuses) {
     world.answers.members.pop_back();
