@@ -170,7 +170,7 @@ ApiServerFiles ReadSavedApiServer(const FileReader& read, const Files::Path& man
 
 Finding NoteOnApiServer(const ApiServerFiles& server) {
   std::string needed = server.ca_file.empty()
-                           ? "the control plane certificates (kubeadm: /etc/kubernetes/pki)"
+                           ? "the control plane certificates"
                            : "the certificates in " + server.ca_file.parent_path().string();
   if (!server.encryption_file.empty()) {
     needed += " and the EncryptionConfiguration " + server.encryption_file.string();

@@ -132,7 +132,8 @@ class Agent {
       case Step::kReadApiServer:
         return WriteRecord(FileTexts::OfApiServer(files_));
       case Step::kCheckApiServer: {
-        WARDEN_ASSIGN_OR_RETURN(const ApiServerResult result, AwaitOwnApiServer(timeout_, env_));
+        WARDEN_ASSIGN_OR_RETURN(const ApiServerResult result,
+                                AwaitOwnApiServer(etcd_, timeout_, env_));
         return WriteRecord(result);
       }
       case Step::kSave:

@@ -15,17 +15,33 @@ namespace {
 constexpr const char* kAdminKubeconfig = "/etc/kubernetes/admin.conf";
 constexpr Seconds kKubectlTimeout{30};
 
-Result<std::string> GetFromApiServer(const std::string& url, const std::string& path,
+// Returns the start of a command that talks to this host's API server, or why there is none.
+Result<std::vector<std::string>> FindKubectl(const machine::InstalledEtcd& etcd, Files& files) {
+  if (etcd.distribution == machine::kK0s) {
+    // k0s points this kubeconfig at its own API server, and rewrites it at each start.
+    const Files::Path kubeconfig = etcd.data_dir.parent_path() / "pki/admin.conf";
+    return std::vector<std::string>{etcd.distribution_binary, "kubectl", "--kubeconfig",
+                                    kubeconfig};
+  }
+  const machine::ApiServerFiles server = machine::ReadApiServer(files);
+  WARDEN_RETURN_IF_ERROR(server.failure);
+  if (!server.is_here) return Refusal("no API server runs there as a static pod");
+  if (!FindProgram("kubectl")) return Refusal("kubectl is not in PATH");
+  if (!machine::MayExist(files, kAdminKubeconfig))
+    return Refusal(std::string(kAdminKubeconfig) + " is missing");
+  return KubectlFor(server.url);
+}
+
+Result<std::string> GetFromApiServer(std::vector<std::string> command, const std::string& path,
                                      const std::stop_token& stop) {
-  std::vector<std::string> command = KubectlFor(url);
   command.insert(command.end(), {"get", "--raw", path});
   return machine::ReadOutput(command, kKubectlTimeout, stop);
 }
 
 // The response has the Secret's values, so it must not get into a message.
-Result<bool> ReadOneSecret(const std::string& url, const std::stop_token& stop) {
+Result<bool> ReadOneSecret(const std::vector<std::string>& kubectl, const std::stop_token& stop) {
   WARDEN_ASSIGN_OR_RETURN(const std::string response,
-                          GetFromApiServer(url, "/api/v1/secrets?limit=1", stop));
+                          GetFromApiServer(kubectl, "/api/v1/secrets?limit=1", stop));
   const Result<ParsedJson> list = ParseJson(response);
   const ParsedJson* items = list.ok() ? FindField(*list, "items") : nullptr;
   if (items == nullptr) return Refusal("the response is not a list of Secrets");
@@ -75,19 +91,15 @@ std::vector<std::string> KubectlFor(const std::string& url) {
           "--tls-server-name=kubernetes"};
 }
 
-Result<ApiServerResult> AwaitOwnApiServer(Milliseconds timeout, const Env& env) {
-  const machine::ApiServerFiles server = machine::ReadApiServer(env.files);
-  if (!server.failure.ok()) return ApiServerResult{server.failure.message()};
-  if (!server.is_here) return ApiServerResult{"no API server runs there as a static pod"};
-  if (!FindProgram("kubectl")) return ApiServerResult{"kubectl is not in PATH"};
-  if (!machine::MayExist(env.files, kAdminKubeconfig))
-    return ApiServerResult{std::string(kAdminKubeconfig) + " is missing"};
+Result<ApiServerResult> AwaitOwnApiServer(const machine::InstalledEtcd& etcd, Milliseconds timeout,
+                                          const Env& env) {
+  const Result<std::vector<std::string>> kubectl = FindKubectl(etcd, env.files);
+  if (!kubectl.ok()) return ApiServerResult{kubectl.error().message()};
 
   bool has_secret = false;
   const auto describe_failure = [&]() -> Result<std::string> {
-    const Status ready = GetFromApiServer(server.url, "/readyz", env.stop).status();
-    const Result<bool> read =
-        ready.ok() ? ReadOneSecret(server.url, env.stop) : Result<bool>(ready);
+    const Status ready = GetFromApiServer(*kubectl, "/readyz", env.stop).status();
+    const Result<bool> read = ready.ok() ? ReadOneSecret(*kubectl, env.stop) : Result<bool>(ready);
     if (read.ok()) {
       has_secret = *read;
       return std::string();

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "exporter/machine/api_server.h"
+#include "exporter/machine/installed.h"
 #include "exporter/recover/agent_pool.h"
 
 namespace warden::recover {
@@ -36,7 +37,8 @@ struct ApiServerResult {
 std::vector<std::string> KubectlFor(const std::string& url);
 
 // The agent's side. Fails if this host's API server does not serve Secrets in time.
-Result<ApiServerResult> AwaitOwnApiServer(Milliseconds timeout, const Env& env);
+Result<ApiServerResult> AwaitOwnApiServer(const machine::InstalledEtcd& etcd, Milliseconds timeout,
+                                          const Env& env);
 
 // Runs AwaitOwnApiServer for all members of the plan. Returns where no Secret was read, and why.
 Result<std::vector<std::string>> AwaitApiServers(AgentPool& agents, const Indexes& members,
