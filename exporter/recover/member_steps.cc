@@ -8,6 +8,7 @@
 #include "exporter/base/log.h"
 #include "exporter/base/shell_word.h"
 #include "exporter/machine/supervised_node.h"
+#include "exporter/recover/inspection.h"
 #include "exporter/restore/check/reference.h"
 #include "exporter/restore/undo.h"
 
@@ -91,7 +92,8 @@ Status MemberSteps::ShowLog() const {
 }
 
 Status MemberSteps::Preview(const AgentRequest& request) const {
-  if (etcd.distribution == machine::kK0s && etcd.peer_urls.empty()) {
+  // An unknown peer URL is reported as etcd's default, which k0s never uses.
+  if (etcd.distribution == machine::kK0s && MemberOf(etcd).peer_urls == MemberOf({}).peer_urls) {
     return Refusal("k0s has not run at this host's address yet, so its peer URL is unknown",
                    "run `systemctl start " + ShellWord(etcd.source) + "` there, and try again");
   }

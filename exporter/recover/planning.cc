@@ -27,14 +27,16 @@ Status CheckAreSurveyed(const ClusterSurvey& survey, const Members& members) {
   std::vector<std::string> names;
   std::vector<std::string> flags;
   for (const Member& member : members) {
-    const bool is_known = std::ranges::any_of(survey.members, [&](const MemberFacts& each) {
+    const auto known = std::ranges::find_if(survey.members, [&](const MemberFacts& each) {
       return SharePeerUrl(each.member, member) || each.member.name == member.name;
     });
-    if (is_known || member.name.empty()) continue;
+    const bool is_known = known != survey.members.end();
+    // With --host, the member on this host counts only if it is specified too.
+    if (member.name.empty() || (is_known && !known->host.empty())) continue;
+    const std::string name = MemberFacts{.member = member}.Label();
     const std::string host = HostOf(member);
-    names.push_back(MemberFacts{.member = member}.Label());
-    flags.push_back("--host " +
-                    ShellWord(names.back() + "=" + (host.empty() ? "SSH-TARGET" : host)));
+    if (!is_known) names.push_back(name);
+    flags.push_back("--host " + ShellWord(name + "=" + (host.empty() ? "SSH-TARGET" : host)));
   }
   if (names.empty()) return {};
   return Refusal("the snapshot lists members whose hosts were not inspected: " + Join(names, ", "),

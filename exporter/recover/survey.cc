@@ -454,7 +454,8 @@ class Surveyor {
     for (const MemberFacts& each : all_) {
       if (survey_.Works(each)) working.push_back(each.member);
     }
-    if (working.empty()) return {};
+    // The members of k0s accept no client from another host.
+    if (working.empty() || survey_.distribution == machine::kK0s) return {};
     for (const std::size_t i : reached) {
       HostFacts& host_facts = all_[i].host_facts.value();
       if (host_facts.is_running || host_facts.data.state != DataState::kIntact) continue;

@@ -397,16 +397,15 @@ bool HasUncheckedHiddenMember(const diagnosis::Verdict& verdict) {
   });
 }
 
-void SuggestLeader(diagnosis::Verdict& verdict) {
+void SuggestLeader(diagnosis::Verdict& verdict, const CommandPrinter& printer) {
   const diagnosis::MemberVerdict* leader = verdict.Find(verdict.leader_id);
   if (!HasUncheckedHiddenMember(verdict) || leader == nullptr || !leader->is_hidden) return;
+  // The summary shows advice only for problems, so this is part of the finding.
+  const Remedy ways("to check all members, run `status` on the leader, " + leader->Label() +
+                        ", or use SSH from this host with ",
+                    {.command = "recover", .arguments = {"--dry-run"}, .needs_root = true});
   verdict.unchecked.push_back(
-      {.severity = Severity::kNotChecked,
-       .subject = "members",
-       .found = "this host cannot see all members; only that of the leader, " + leader->Label() +
-                ", can",
-       .advice = {"to check them from here over SSH, run ",
-                  {.command = "recover", .arguments = {"--dry-run"}, .needs_root = true}}});
+      {.severity = Severity::kNotChecked, .subject = "members", .found = ways.Format(printer)});
 }
 
 int RunStatus(Console& console, const StatusFlags& flags) {
@@ -455,7 +454,7 @@ int RunStatus(Console& console, const StatusFlags& flags) {
         doctor::ExplainDownMembers(doctor::FindDownEtcds(MachineFiles(), verdict), verdict);
     doctor::AddHostProblems(MachineFiles(), clock.Now(), verdict);
     doctor::AddFullDisks(MachineFiles(), verdict);
-    SuggestLeader(verdict);
+    SuggestLeader(verdict, console.printer);
     const Findings credentials =
         doctor::CheckCredentialCopies(MachineFiles(), target.cluster.tls, use, clock.Now());
     if (stop.stop_requested()) break;  // the answers were cut off

@@ -114,7 +114,8 @@ Finding JudgeMembers(const ExpectedCluster& expected, const ClusterAnswers& answ
   if (!expected.cluster) found += "; without a plan, their IDs cannot be checked";
   if (hidden.empty()) return {.found = found};
   return {.severity = Severity::kNotChecked,
-          .found = found + "; only a check on its own host can reach " + Join(hidden, " or ")};
+          .found = found + "; these listen only on loopback, so check them on their hosts: " +
+                   Join(hidden, ", ")};
 }
 
 }  // namespace warden::restore
