@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <iterator>
 #include <system_error>
 
 #include "exporter/base/host.h"
@@ -88,8 +87,12 @@ bool AddEtcdServices(Files& files, Selection& selection) {
     if (etcd.runner == machine::Runner::kProcess) continue;
     has_service = true;
     if (!etcd.is_in_container) AddEtcdSettings(files, etcd, selection);
-    std::ranges::copy(etcd.control_plane_files, std::back_inserter(selection.paths));
-    if (!etcd.control_plane_files.empty()) selection.has_api_server = true;
+    if (!etcd.k0s_files) continue;
+    selection.has_api_server = true;
+    const machine::K0sFiles& k0s = *etcd.k0s_files;
+    for (const Files::Path& path : {k0s.pki, k0s.config, k0s.encryption_file}) {
+      if (!path.empty()) selection.paths.push_back(path);
+    }
   }
   return has_service;
 }

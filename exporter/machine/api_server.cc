@@ -9,6 +9,7 @@
 #include "exporter/base/text.h"
 #include "exporter/kubernetes/resource.h"
 #include "exporter/machine/addresses.h"
+#include "exporter/machine/settings_files.h"
 #include "exporter/machine/static_pod.h"
 #include "exporter/mvcc/visible.h"
 
@@ -84,6 +85,7 @@ std::string FindKeyMismatch(const ApiServerFiles& server, const ApiServerNeeds& 
   if (missing.rbegin()->empty()) reason = file + " has no identity provider for them";
   if (!server.keys.ok()) reason = file + " cannot be read as an EncryptionConfiguration";
   if (file.empty()) reason = "no API server on this host has an EncryptionConfiguration";
+  if (!server.is_here) reason = "no EncryptionConfiguration was found on this host";
   if (!server.failure.ok()) reason = "the API server manifest cannot be read";
   return DescribeMarks(missing) + ", but " + reason;
 }
@@ -129,12 +131,40 @@ std::vector<std::pair<std::string, FileMismatch>> ListNodeMismatches(
   return all;
 }
 
+ApiServerFiles WithContents(const FileReader& read, ApiServerFiles server) {
+  const auto read_ca = [&](const Files::Path& path) {
+    if (path.empty()) return std::string();
+    return read(path).IgnoreError("the checks report an empty CA").value_or("");
+  };
+  server.ca = read_ca(server.ca_file);
+  server.etcd_ca = read_ca(server.etcd_ca_file);
+  if (server.encryption_file.empty()) return server;
+  const Result<std::string> keys = read(server.encryption_file);
+  server.keys = keys.ok() ? kubernetes::EncryptionKeys::Parse(*keys, server.encryption_file)
+                          : Result<kubernetes::EncryptionKeys>(keys.error());
+  return server;
+}
+
 }  // namespace
 
 ApiServerFiles ReadApiServer(Files& files, const Files::Path& manifest) {
-  return ReadSavedApiServer(
-      [&](const Files::Path& path) { return files.ReadAll(path, kApiServerFileBytesMax); },
-      manifest);
+  const auto read = [&](const Files::Path& path) {
+    return files.ReadAll(path, kApiServerFileBytesMax);
+  };
+  if (MayExist(files, manifest)) return ReadSavedApiServer(read, manifest);
+  const auto installed =
+      FindInstalled(files, {.manifests = {}}).IgnoreError("no API server is then found");
+  for (const InstalledEtcd& etcd : installed.value_or(std::vector<InstalledEtcd>())) {
+    if (etcd.k0s_files) return ReadK0sApiServer(read, *etcd.k0s_files);
+  }
+  return {};
+}
+
+ApiServerFiles ReadK0sApiServer(const FileReader& read, const K0sFiles& k0s) {
+  return WithContents(read, {.is_here = true,
+                             .ca_file = k0s.pki / "ca.crt",
+                             .encryption_file = k0s.encryption_file,
+                             .etcd_ca_file = k0s.pki / "etcd/ca.crt"});
 }
 
 ApiServerFiles ReadSavedApiServer(const FileReader& read, const Files::Path& manifest) {
@@ -147,10 +177,6 @@ ApiServerFiles ReadSavedApiServer(const FileReader& read, const Files::Path& man
     const std::string* path = pod->Flag(flag);
     return path == nullptr ? Files::Path() : pod->HostPath(*path).value_or(*path);
   };
-  const auto read_ca = [&](const Files::Path& path) {
-    if (path.empty()) return std::string();
-    return read(path).IgnoreError("the checks report an empty CA").value_or("");
-  };
   const std::string* address = pod->Flag("bind-address");
   const std::string* port = pod->Flag("secure-port");
   ApiServerFiles server{.is_here = true,
@@ -159,13 +185,7 @@ ApiServerFiles ReadSavedApiServer(const FileReader& read, const Files::Path& man
                         .etcd_ca_file = path_of("etcd-cafile"),
                         .url = "https://" + Reachable(address == nullptr ? "" : *address) + ":" +
                                (port == nullptr ? "6443" : *port)};
-  server.ca = read_ca(server.ca_file);
-  server.etcd_ca = read_ca(server.etcd_ca_file);
-  if (server.encryption_file.empty()) return server;
-  const Result<std::string> keys = read(server.encryption_file);
-  server.keys = keys.ok() ? kubernetes::EncryptionKeys::Parse(*keys, server.encryption_file)
-                          : Result<kubernetes::EncryptionKeys>(keys.error());
-  return server;
+  return WithContents(read, std::move(server));
 }
 
 Finding NoteOnApiServer(const ApiServerFiles& server) {

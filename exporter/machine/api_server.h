@@ -14,6 +14,7 @@
 #include "exporter/base/finding.h"
 #include "exporter/base/result.h"
 #include "exporter/kubernetes/encryption.h"
+#include "exporter/machine/installed.h"
 #include "exporter/mvcc/key_space.h"
 
 namespace warden::machine {
@@ -38,12 +39,14 @@ struct ApiServerFiles {
   std::string url = {};  // reaches this API server from its own host, without a load balancer
 };
 
-// Reads the static pod manifest, and the CA and encryption files that it specifies.
+// Reads the static pod manifest, and the CA and encryption files that it specifies. Without a
+// manifest, reads k0s's files if it is installed.
 ApiServerFiles ReadApiServer(Files& files, const Files::Path& manifest = kApiServerManifest);
 // Like ReadApiServer, but for the files of a backup or of another host.
 using FileReader = std::function<Result<std::string>(const Files::Path&)>;
 ApiServerFiles ReadSavedApiServer(const FileReader& read,
                                   const Files::Path& manifest = kApiServerManifest);
+ApiServerFiles ReadK0sApiServer(const FileReader& read, const K0sFiles& k0s);
 
 // Returns the note that `init`, `doctor` and restore plans show.
 Finding NoteOnApiServer(const ApiServerFiles& server);

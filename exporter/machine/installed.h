@@ -44,6 +44,13 @@ enum class Runner : std::uint8_t {
 };
 std::string_view RunnerName(Runner runner);
 
+// What the API server of k0s needs besides etcd's data.
+struct K0sFiles {
+  Files::Path pki;
+  Files::Path config = {};           // empty if k0s runs with its defaults
+  Files::Path encryption_file = {};  // empty if none is configured
+};
+
 struct InstalledEtcd {
   std::string source;  // "etcd.service", "/etc/kubernetes/manifests/etcd.yaml", "process 812"
   Runner runner = Runner::kService;
@@ -80,8 +87,7 @@ struct InstalledEtcd {
   std::string distribution = {};  // one of the names above; empty: none
   Files::Path distribution_binary = {};  // as in its unit, such as /opt/rke2/bin/rke2
   Files::Path snapshot_dir = {};         // where K3s or RKE2 saves snapshots of its own
-  // What the API server of k0s needs besides etcd's data. Empty if that is unknown.
-  std::vector<Files::Path> control_plane_files = {};
+  std::optional<K0sFiles> k0s_files = {};  // unset if the configuration of k0s is not understood
   Status systemd_failure = {};    // why systemd has not confirmed the unit files
 };
 

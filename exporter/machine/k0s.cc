@@ -44,10 +44,10 @@ void AddK0sSettings(Files& files, const Files::Path& file, InstalledEtcd& etcd) 
     etcd.name = name->text;
   // Raw arguments could refer to encryption keys too.
   if (!problems.ToStatus(file.string()).ok() || find({"spec", "api", "rawArgs"}) != nullptr) return;
-  etcd.control_plane_files = {etcd.data_dir.parent_path() / "pki"};
-  if (text->has_value()) etcd.control_plane_files.push_back(file);
+  K0sFiles& needed = etcd.k0s_files.emplace(K0sFiles{.pki = etcd.data_dir.parent_path() / "pki"});
+  if (text->has_value()) needed.config = file;
   if (const auto* keys = find({"spec", "api", "extraArgs", "encryption-provider-config"}))
-    etcd.control_plane_files.emplace_back(keys->text);
+    needed.encryption_file = keys->text;
 }
 
 }  // namespace

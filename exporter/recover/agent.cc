@@ -130,7 +130,7 @@ class Agent {
         return WriteRecord(preview);
       }
       case Step::kReadApiServer:
-        return WriteRecord(FileTexts::OfApiServer(files_));
+        return WriteRecord(FileTexts::OfApiServer(files_, etcd_));
       case Step::kCheckApiServer: {
         WARDEN_ASSIGN_OR_RETURN(const ApiServerResult result,
                                 AwaitOwnApiServer(etcd_, timeout_, env_));

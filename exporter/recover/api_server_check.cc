@@ -48,6 +48,11 @@ Result<bool> ReadOneSecret(const std::vector<std::string>& kubectl, const std::s
   return !items->empty();
 }
 
+machine::ApiServerFiles ReadApiServerWith(const machine::K0sFiles& k0s,
+                                          const machine::FileReader& read) {
+  return k0s.pki.empty() ? machine::ReadSavedApiServer(read) : machine::ReadK0sApiServer(read, k0s);
+}
+
 }  // namespace
 
 void FileTexts::File::ListFields(RecordFields& fields) {
@@ -58,16 +63,18 @@ void FileTexts::File::ListFields(RecordFields& fields) {
 
 void FileTexts::ListFields(RecordFields& fields) {
   fields("files", files);
+  fields("k0s_pki", k0s.pki, Presence::kAdded);
+  fields("k0s_encryption_file", k0s.encryption_file, Presence::kAdded);
 }
 
 void ApiServerResult::ListFields(RecordFields& fields) {
   fields("unchecked", unchecked);
 }
 
-FileTexts FileTexts::OfApiServer(Files& host) {
+FileTexts FileTexts::OfApiServer(Files& host, const machine::InstalledEtcd& etcd) {
   constexpr std::size_t kBytesMax = std::size_t{1} << 20;
-  FileTexts read;
-  machine::ReadSavedApiServer([&](const Files::Path& path) {
+  FileTexts read{.k0s = etcd.k0s_files.value_or(machine::K0sFiles())};
+  ReadApiServerWith(read.k0s, [&](const Files::Path& path) {
     Result<std::string> text = host.ReadAll(path, kBytesMax);
     read.files.push_back({path, text.ok() ? *text : "", text.status()});
     return text;
@@ -76,7 +83,7 @@ FileTexts FileTexts::OfApiServer(Files& host) {
 }
 
 machine::ApiServerFiles FileTexts::Parse() const {
-  return machine::ReadSavedApiServer([&](const Files::Path& path) -> Result<std::string> {
+  return ReadApiServerWith(k0s, [&](const Files::Path& path) -> Result<std::string> {
     const auto file = std::ranges::find(files, path.string(), &File::path);
     if (file == files.end()) return Status(Code::kNotFound, path.string() + " was not sent");
     WARDEN_RETURN_IF_ERROR(file->failure);

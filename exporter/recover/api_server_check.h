@@ -21,8 +21,9 @@ struct FileTexts {
     void ListFields(RecordFields& fields);
   };
   std::vector<File> files;
+  machine::K0sFiles k0s = {};  // empty paths on other hosts
 
-  static FileTexts OfApiServer(Files& host);
+  static FileTexts OfApiServer(Files& host, const machine::InstalledEtcd& etcd);
   machine::ApiServerFiles Parse() const;
   void ListFields(RecordFields& fields);
 };

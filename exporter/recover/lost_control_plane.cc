@@ -309,9 +309,9 @@ Status LostControlPlane::CheckKeys(const Planner& planner) {
 Status LostControlPlane::Check(const Planner& planner) {
   WARDEN_RETURN_IF_ERROR(AgentPool::ForAll(planner.decision().to_restore,
                                            [&](std::size_t i) { return PreviewFiles(i); }));
-  const bool has_static_pods = !options_.workload && agents_.survey().distribution.empty();
+  const bool has_api_servers = !options_.workload && !agents_.survey().needs_handover;
   const bool is_kubernetes = planner.plan().value().snapshot.holds_kubernetes;
-  return has_static_pods && is_kubernetes ? CheckKeys(planner) : Status();
+  return has_api_servers && is_kubernetes ? CheckKeys(planner) : Status();
 }
 
 Indexes LostControlPlane::WithoutEmptyNodes(Indexes members) const {

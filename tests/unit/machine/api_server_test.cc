@@ -54,9 +54,9 @@ class ApiServerTest : public ::testing::Test {
   std::int64_t newest_ = 6;
 };
 
-TEST_F(ApiServerTest, ReportsThisHostsFilesOrTheDefaultPaths) {
+TEST_F(ApiServerTest, ReportsThisHostsFilesOrWhatIsNeeded) {
   ExpectPart(FindingsText(Severity::kNote), (dir_ / "keys.yaml").string());
-  ExpectPart(FindingsText(Severity::kNote, "absent.yaml"), "/etc/kubernetes/pki");
+  ExpectPart(FindingsText(Severity::kNote, "absent.yaml"), "control plane certificates");
   EXPECT_EQ(FindingsText(Severity::kWarning) + FindingsText(Severity::kWarning, "absent.yaml"), "");
 }
 

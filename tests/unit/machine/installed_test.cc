@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/machine/api_server.h"
 #include "exporter/machine/client_access.h"
 #include "tests/unit/restore/kubeadm/manifests.h"
 #include "tests/unit/restore/run/planned.h"
@@ -179,7 +180,8 @@ TEST_F(InstalledTest, IsWithinAK0sThatHasItsCertificate) {
   EXPECT_EQ(etcd.user, "etcd");
   EXPECT_TRUE(etcd.settings_files.empty()) << "no command may edit it";
   EXPECT_EQ(etcd.name, "db-1");
-  EXPECT_EQ(etcd.control_plane_files, std::vector<Path>{"/srv/k0s/pki"});
+  EXPECT_EQ(NoteOnApiServer(ReadApiServer(disk_)).found.find("/etc/kubernetes"), std::string::npos);
+  EXPECT_EQ(ReadApiServer(disk_).ca_file, "/srv/k0s/pki/ca.crt");
 }
 
 TEST_F(InstalledTest, FollowsTheConfigurationOfK0s) {
@@ -190,11 +192,12 @@ TEST_F(InstalledTest, FollowsTheConfigurationOfK0s) {
       "spec:\n  storage: {etcd: {extraArgs: {name: m1}}}\n"
       "  api: {extraArgs: {encryption-provider-config: /etc/keys.yaml}}\n");
   EXPECT_EQ(FindOne().name, "m1");
-  EXPECT_EQ(FindOne().control_plane_files,
-            (std::vector<Path>{"/var/lib/k0s/pki", "/etc/own.yaml", "/etc/keys.yaml"}));
+  const K0sFiles files = FindOne().k0s_files.value_or(K0sFiles());
+  EXPECT_EQ(files.config, "/etc/own.yaml");
+  EXPECT_EQ(files.encryption_file, "/etc/keys.yaml");
   for (const char* text : {"spec: [", "spec: {api: {rawArgs: [--a=b]}}"}) {
     ASSERT_TRUE(WriteAtomically(disk_, "/etc/own.yaml", text).ok());
-    EXPECT_TRUE(FindOne().control_plane_files.empty()) << text;
+    EXPECT_FALSE(FindOne().k0s_files) << text;
   }
 }
 
