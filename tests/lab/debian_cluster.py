@@ -15,7 +15,7 @@ SHARE = "/mnt/backups"
 PACKAGES = ("etcd-server", "etcd-client", "apache2-utils", "ca-certificates", "curl", "procps")
 
 
-def _make_network(log: Path, cleanup: ExitStack) -> Path:
+def make_network(log: Path, cleanup: ExitStack) -> Path:
     """An isolated network namespace. It keeps its addresses while its host is off."""
     holder = Process("network", ["unshare", "--net", "sleep", "infinity"], log)
     holder.start()
@@ -26,7 +26,7 @@ def _make_network(log: Path, cleanup: ExitStack) -> Path:
     return path
 
 
-def _connect(host: Machine, hub: Machine) -> None:
+def connect(host: Machine, hub: Machine) -> None:
     if host is hub:
         run(*hub.in_network("ip", "link", "add", "hub", "up", "type", "bridge"))
     port = f"ip link add {host.name} up master hub type veth peer name eth0 netns {host.pid}"
@@ -46,12 +46,12 @@ def boot_cluster(size: int, scratch: Path, cleanup: ExitStack) -> list[Machine]:
     (scratch / "share").mkdir()
     hosts: list[Machine] = []
     for name, address in addresses.items():
-        network = _make_network(scratch / "network.log", cleanup)
+        network = make_network(scratch / "network.log", cleanup)
         host = debian.boot(name, network, (f"{scratch}/share:{SHARE}",))
         cleanup.callback(host.close)
         host.address = address
         hosts.append(host)
-        _connect(host, hosts[0])
+        connect(host, hosts[0])
         host.write("/etc/apt/apt.conf.d/offline", 'APT::Install-Recommends "false";\n')
         debian.apt(host, "install", *PACKAGES)
         debian.add_operator(host)

@@ -25,7 +25,7 @@ from long.campaign.undo_test import BEFORE, LOST, put, read_keys
 COPIED_ETCD = "/usr/local/libexec/etcd-warden/etcd"
 COMMANDS = {
     "k3s": "m1: /usr/local/bin/k3s server --cluster-reset --cluster-reset-restore-path=/var/tmp/",
-    "k0s": "k0s restore --data-dir=/var/lib/k0s",
+    "k0s": "m1: etcd-warden recover --from /var/tmp/etcd-restore-",
     "openshift": "m3: /usr/local/bin/disable-etcd.sh",
     "talos": "bootstrap --recover-from=/var/tmp/etcd-restore-",
 }
@@ -76,7 +76,10 @@ class Handover(Scenario):
             expect(report, warden.run(*recover, "--dry-run"), 0, "\nREADY  m3:")
             expect(report, warden.run("member", "replace", "m3", "--dry-run"), 1, "help k0s")
             others[0].stop()
-            expect(report, warden.run(*recover, "--yes"), 1, "systemctl restart k0scontroller")
+            expect(report, warden.run(*recover, "--yes"), 0, "Start m2")
+            expect(report, warden.run(*recover, "--yes", "--from=latest"), 0, "check snapshot-hash")
+            expect(report, warden.run(*recover, "--yes", "--undo"), 0)
+            recover.append("--distribution=k0s")
         for member in cluster.members if self.survivor == "nothing" else others:
             member.erase()
             shutil.rmtree(member.data)

@@ -1,0 +1,1 @@
+"""Three real k0s controllers under systemd. See README.md."""
