@@ -16,7 +16,7 @@ std::shared_ptr<const LocalEtcds::List> LocalEtcds::Get() {
             .IgnoreError("the metric is documented as absent if the settings are unreadable")
             .value_or(list.installed);
     for (const machine::InstalledEtcd& etcd : list.installed) {
-      if (!etcd.is_process)
+      if (etcd.runner != machine::Runner::kProcess)
         list.setups.push_back(
             ReadEtcdSetup(etcd, "", {}, true, {.files = files_, .clock = clock_}));
     }

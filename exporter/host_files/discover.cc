@@ -84,9 +84,15 @@ bool AddEtcdServices(Files& files, Selection& selection) {
   bool has_service = false;
   for (const machine::InstalledEtcd& etcd : *installed) {
     // Any user can start a process, including the daemon, so its flags must not select files.
-    if (etcd.is_process) continue;
+    if (etcd.runner == machine::Runner::kProcess) continue;
     has_service = true;
     if (!etcd.is_in_container) AddEtcdSettings(files, etcd, selection);
+    if (!etcd.k0s_files) continue;
+    selection.has_api_server = true;
+    const machine::K0sFiles& k0s = *etcd.k0s_files;
+    for (const Files::Path& path : {k0s.pki, k0s.config, k0s.encryption_file}) {
+      if (!path.empty()) selection.paths.push_back(path);
+    }
   }
   return has_service;
 }
@@ -105,9 +111,9 @@ void FindMissingManifests(Files& files, const std::vector<machine::StaticPod>& c
   if (exists("controller-manager.conf") && exists("scheduler.conf"))
     expected = {"kube-apiserver", "kube-controller-manager", "kube-scheduler"};
   const auto api_server = find("kube-apiserver");
-  selection.has_api_server = api_server != containers.end();
+  if (api_server != containers.end()) selection.has_api_server = true;
   const std::string* servers =
-      selection.has_api_server ? api_server->Flag("etcd-servers") : nullptr;
+      api_server != containers.end() ? api_server->Flag("etcd-servers") : nullptr;
   const auto is_loopback = [](std::string_view url) {
     return machine::IsLoopbackUrl(std::string(url));
   };

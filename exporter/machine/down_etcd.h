@@ -14,6 +14,7 @@ namespace warden::machine {
 
 struct DownEtcd {
   std::string source;                   // "etcd.service", "container/etcd-1"
+  Runner runner = Runner::kService;
   std::string name = {};                // the member name; empty if unknown
   std::vector<std::string> urls = {};   // its client URLs
   std::optional<bool> is_running = {};  // nullopt: unknown
@@ -21,6 +22,7 @@ struct DownEtcd {
   EtcdLog log = {};
   std::optional<EtcdSetup> setup = {};  // only for a service or static pod of this host
   WallTime inspected = {};
+  std::string distribution = {};  // its service can be active while etcd is down
   Remedy disk_advice = {};  // set if the disk is too full for etcd to start
 };
 

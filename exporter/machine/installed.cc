@@ -1,6 +1,7 @@
 #include "exporter/machine/installed.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "exporter/base/host.h"
@@ -28,7 +29,7 @@ void CompareWithProcess(InstalledEtcd running, InstalledEtcd& service) {
                         : service.unknown;
   if (service.unknown.empty()) running.edited = std::make_shared<InstalledEtcd>(service);
   running.source = service.source;
-  running.is_process = false;
+  running.runner = service.runner;
   running.is_hint = false;
   service = std::move(running);
 }
@@ -75,6 +76,12 @@ Result<std::vector<std::uint32_t>> FindNumbers(Files& files, const Path& file,
 }
 
 }  // namespace
+
+std::string_view RunnerName(Runner runner) {
+  constexpr std::array<std::string_view, 4> kNames = {"service", "static-pod", "workload",
+                                                      "process"};
+  return kNames.at(static_cast<std::size_t>(runner));
+}
 
 Result<std::optional<FileOwner>> FindAccount(Files& files, const std::string& user,
                                              const std::string& group) {
@@ -126,6 +133,10 @@ Result<std::vector<InstalledEtcd>> FindInstalled(Files& files, const InstalledOp
     if (!is_listed || service.data_dir.empty()) found.push_back(std::move(service));
   }
   WARDEN_ASSIGN_OR_RETURN(auto processes, FindProcesses(settings));
+  // A distribution derives the member's name from the host's, and may not have stored it yet.
+  for (InstalledEtcd& etcd : found) {
+    if (!etcd.distribution.empty() && etcd.name.empty()) etcd.name = options.host;
+  }
   for (EtcdProcess& process : processes) AddProcess(std::move(process), found);
   return found;
 }

@@ -5,9 +5,11 @@
 // an etcd that reads another directory would start without the restored data.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "exporter/base/files.h"
@@ -25,10 +27,33 @@ inline constexpr const char* kK0s = "k0s";
 inline constexpr const char* kOpenShift = "openshift";
 inline constexpr const char* kTalos = "talos";
 
+// k0s is an ordinary service whose data directory can be replaced. The other distributions keep
+// state of their own about etcd, so only their commands restore it.
+inline bool RestoresItself(std::string_view distribution) {
+  return !distribution.empty() && distribution != kK0s;
+}
+
 class Supervisor;
+
+// What stops and starts an etcd. For a distribution, this is the distribution's unit or manifest.
+enum class Runner : std::uint8_t {
+  kService,    // a systemd unit; `source` is its name
+  kStaticPod,  // `source` is the path of its manifest
+  kWorkload,   // a container engine, or a StatefulSet
+  kProcess,    // nothing that is known: only the running process was found
+};
+std::string_view RunnerName(Runner runner);
+
+// What the API server of k0s needs besides etcd's data.
+struct K0sFiles {
+  Files::Path pki;
+  Files::Path config = {};           // empty if k0s runs with its defaults
+  Files::Path encryption_file = {};  // empty if none is configured
+};
 
 struct InstalledEtcd {
   std::string source;  // "etcd.service", "/etc/kubernetes/manifests/etcd.yaml", "process 812"
+  Runner runner = Runner::kService;
   std::string name;    // of the member; empty: not set, or unknown
   std::vector<std::string> peer_urls;  // advertised; empty: not set, or unknown
   Files::Path data_dir;                // empty: unknown
@@ -42,7 +67,6 @@ struct InstalledEtcd {
   std::vector<Files::Path> settings_files;
   // Stops and starts an etcd in another pod or container (supervised_node.h); nullptr: none.
   std::shared_ptr<Supervisor> supervisor;
-  bool is_process = false;
   // A process of another user or in a container. Every user can start one, so it decides nothing.
   bool is_hint = false;
   // Why the settings for the next start are unknown. If the other fields have values all the same,
@@ -61,6 +85,9 @@ struct InstalledEtcd {
   std::vector<std::string> listen_client_urls;
   config::TlsConfig server_tls;   // the server's own certificate, and the CA of its clients
   std::string distribution = {};  // one of the names above; empty: none
+  Files::Path distribution_binary = {};    // as in its unit, such as /opt/rke2/bin/rke2
+  Files::Path snapshot_dir = {};           // where K3s or RKE2 saves snapshots of its own
+  std::optional<K0sFiles> k0s_files = {};  // unset if the configuration of k0s is not understood
   Status systemd_failure = {};    // why systemd has not confirmed the unit files
   // The service's settings, if their name or directories differ from the running etcd's above.
   std::shared_ptr<const InstalledEtcd> edited = {};

@@ -76,7 +76,7 @@ std::vector<RestartCheck> CheckRestarts(const std::vector<InstalledEtcd>& instal
                                         const std::vector<std::uint64_t>& working, const Env& env) {
   std::vector<RestartCheck> checks;
   for (const InstalledEtcd& etcd : installed) {
-    if (etcd.is_process) continue;
+    if (etcd.runner == Runner::kProcess) continue;
     EtcdSetup setup = ReadEtcdSetup(etcd, "", {}, true, env);
     const mvcc::Member* own = FindOwnMember(setup, members);
     if (own == nullptr) continue;

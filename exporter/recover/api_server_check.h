@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "exporter/machine/api_server.h"
+#include "exporter/machine/installed.h"
 #include "exporter/recover/agent_pool.h"
 
 namespace warden::recover {
@@ -20,8 +21,9 @@ struct FileTexts {
     void ListFields(RecordFields& fields);
   };
   std::vector<File> files;
+  machine::K0sFiles k0s = {};  // empty paths on other hosts
 
-  static FileTexts OfApiServer(Files& host);
+  static FileTexts OfApiServer(Files& host, const machine::InstalledEtcd& etcd);
   machine::ApiServerFiles Parse() const;
   void ListFields(RecordFields& fields);
 };
@@ -36,7 +38,8 @@ struct ApiServerResult {
 std::vector<std::string> KubectlFor(const std::string& url);
 
 // The agent's side. Fails if this host's API server does not serve Secrets in time.
-Result<ApiServerResult> AwaitOwnApiServer(Milliseconds timeout, const Env& env);
+Result<ApiServerResult> AwaitOwnApiServer(const machine::InstalledEtcd& etcd, Milliseconds timeout,
+                                          const Env& env);
 
 // Runs AwaitOwnApiServer for all members of the plan. Returns where no Secret was read, and why.
 Result<std::vector<std::string>> AwaitApiServers(AgentPool& agents, const Indexes& members,

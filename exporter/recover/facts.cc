@@ -125,9 +125,17 @@ void PastRestore::ListFields(RecordFields& fields) {
   fields("undone", undone);
 }
 
+void NativeSnapshot::ListFields(RecordFields& fields) {
+  fields("path", path);
+  fields("written", written);
+}
+
 void HostFacts::ListFields(RecordFields& fields) {
   fields("member", member);
   fields("source", source);
+  // adapter: an agent of an earlier release sends no runner, only the path of a static pod.
+  if (fields.from() != nullptr && source.ends_with(".yaml")) runner = machine::Runner::kStaticPod;
+  fields("runner", Named{runner, machine::RunnerName, machine::Runner::kProcess}, Presence::kAdded);
   fields("version", version);
   fields("initial_cluster", initial_cluster);
   fields("data_dir", data_dir);
@@ -143,6 +151,8 @@ void HostFacts::ListFields(RecordFields& fields) {
   fields("receipts", past_restores);
   fields("awaited", awaited);
   fields("distribution", distribution);
+  fields("distribution_binary", distribution_binary, Presence::kAdded);
+  fields("native_snapshot", native_snapshot);
   fields("configured_peer_urls", configured_peer_urls);
   fields("stale_members", stale_members, Presence::kAdded);
   fields("unchecked", unchecked);

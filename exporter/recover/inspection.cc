@@ -87,6 +87,21 @@ Result<std::vector<PastRestore>> ReadPastRestores(Files& files, const Files::Pat
   return past_restores;
 }
 
+Result<std::optional<NativeSnapshot>> FindNativeSnapshot(Files& files,
+                                                         const Files::Path& directory) {
+  std::optional<NativeSnapshot> newest;
+  if (directory.empty()) return newest;
+  WARDEN_ASSIGN_OR_RETURN(const auto entries, IfPresent(files.List(directory)));
+  for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
+    if (!entry.is_regular || entry.size_bytes == 0 || entry.name.ends_with(".part")) continue;
+    WARDEN_ASSIGN_OR_RETURN(const auto file, files.Open(directory / entry.name));
+    WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
+    const WallTime written{Seconds(state.changed_seconds)};
+    if (!newest || written > newest->written) newest = {directory / entry.name, written};
+  }
+  return newest;
+}
+
 Status CheckPortConflict(Files& files, const machine::InstalledEtcd& etcd) {
   if (etcd.supervisor) return {};
   const auto installed = machine::FindInstalled(files, {.host = HostName()})
@@ -220,10 +235,12 @@ HostFacts InspectHost(const machine::InstalledEtcd& etcd, const etcd::ClusterOpt
   Files& files = env.files;
   HostFacts facts{.member = MemberOf(etcd),
                   .source = etcd.source,
+                  .runner = etcd.runner,
                   .initial_cluster = etcd.initial_cluster,
                   .data_dir = etcd.data_dir,
                   .wal_dir = etcd.wal_dir,
                   .distribution = etcd.distribution,
+                  .distribution_binary = etcd.distribution_binary,
                   .configured_peer_urls = MemberOf(etcd).peer_urls};
   const auto or_unchecked = [&]<typename Value>(const char* what, const Result<Value>& read) {
     if (!read.ok()) facts.unchecked.push_back(read.error().WithContext(what));
@@ -243,6 +260,8 @@ HostFacts InspectHost(const machine::InstalledEtcd& etcd, const etcd::ClusterOpt
   facts.is_being_replaced =
       replacement && !replacement->is_over() && replacement->step >= upkeep::ReplaceStep::kRemoving;
   facts.past_restores = or_unchecked("restore journals", ReadPastRestores(files, etcd.data_dir));
+  facts.native_snapshot =
+      or_unchecked("the distribution's snapshots", FindNativeSnapshot(files, etcd.snapshot_dir));
 
   if (Status head = reader.ReadHead(); !head.ok()) facts.unchecked.push_back(std::move(head));
   MemberData& data = reader.data();

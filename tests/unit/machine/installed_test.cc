@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "exporter/machine/api_server.h"
 #include "exporter/machine/client_access.h"
 #include "tests/unit/restore/kubeadm/manifests.h"
 #include "tests/unit/restore/run/planned.h"
@@ -64,6 +65,7 @@ TEST_F(InstalledTest, IsTheUnitOfAPackageWithWhatIsChangedThere) {
       "EnvironmentFile=-/etc/default/%p\nExecStart=/usr/bin/etcd $DAEMON_ARGS\n");
   InstalledEtcd etcd = FindOne();
   EXPECT_EQ(etcd.source, "etcd.service");
+  EXPECT_EQ(etcd.runner, Runner::kService);
   EXPECT_EQ(etcd.name, "db-1");
   EXPECT_EQ(etcd.data_dir, "/var/lib/etcd/default");
   EXPECT_EQ(etcd.wal_dir, std::nullopt);
@@ -97,6 +99,7 @@ TEST_F(InstalledTest, IsAStaticPodAlsoWhileThatIsMovedAside) {
   Put(disk_, kManifests / "etcd.yaml", EtcdManifest());
   InstalledEtcd etcd = FindOne();
   EXPECT_EQ(etcd.source, "/etc/kubernetes/manifests/etcd.yaml");
+  EXPECT_EQ(etcd.runner, Runner::kStaticPod);
   EXPECT_EQ(etcd.name, "cp-1");
   EXPECT_EQ(etcd.data_dir, "/var/lib/etcd");
   EXPECT_EQ(etcd.peer_urls, std::vector<std::string>{std::string(kOwnPeerUrl)});
@@ -115,6 +118,13 @@ TEST_F(InstalledTest, IsAStaticPodAlsoWhileThatIsMovedAside) {
   EXPECT_EQ(found[0].source, holding / "etcd.yaml") << "the other one is left from a restore";
 }
 
+TEST_F(InstalledTest, AnUnreadableManifestIsStillAStaticPod) {
+  Put(disk_, kManifests / "etcd.yaml", "[");
+  const InstalledEtcd etcd = FindOne();
+  EXPECT_FALSE(etcd.unknown.empty());
+  EXPECT_EQ(etcd.runner, Runner::kStaticPod);
+}
+
 TEST_F(InstalledTest, IsWithinK3sAndRke2) {
   Put(disk_, "/etc/systemd/system/k3s.service",
       "[Service]\nExecStart=/usr/local/bin/k3s \\\n    server \\\n\n");
@@ -130,8 +140,26 @@ TEST_F(InstalledTest, IsWithinK3sAndRke2) {
   Put(disk_, "/usr/local/lib/systemd/system/rke2-server.service",
       "[Service]\nExecStart=/usr/local/bin/rke2 server\n");
   EXPECT_EQ(FindOne().data_dir, "/var/lib/rancher/rke2/server/db/etcd");
+  EXPECT_EQ(FindOne().distribution_binary, "/usr/local/bin/rke2");
   Put(disk_, "/etc/rancher/rke2/config.yaml", "token: x\ndata-dir: /srv/rke2\n");
   EXPECT_EQ(FindOne().data_dir, "/srv/rke2/server/db/etcd");
+}
+
+TEST_F(InstalledTest, FollowsTheDatastoreSettingsOfRke2) {
+  Put(disk_, "/etc/systemd/system/rke2-server.service", "[Service]\nExecStart=/bin/rke2 server\n");
+  EXPECT_EQ(FindOne().snapshot_dir, "/var/lib/rancher/rke2/server/db/snapshots");
+  EXPECT_EQ(FindOne().name, "db-1");
+  EXPECT_TRUE(FindClientAccess(disk_, Find(), "db-1").empty()) << "it has never started";
+  const auto configure = [&](const std::string& text) {
+    ASSERT_TRUE(disk_.MakeDirectories("/etc/rancher/rke2").ok());
+    ASSERT_TRUE(WriteAtomically(disk_, "/etc/rancher/rke2/config.yaml", text).ok());
+  };
+  configure("etcd-snapshot-dir: /mnt/snapshots\ndisable-etcd: false\n");
+  EXPECT_EQ(FindOne().snapshot_dir, "/mnt/snapshots");
+  configure("disable-etcd: true\n");
+  EXPECT_TRUE(Find().empty());
+  configure("datastore-endpoint: postgres://db/rke2\n");
+  EXPECT_TRUE(Find().empty());
 }
 
 TEST_F(InstalledTest, HasThePeerUrlOfAK3sThatHasJoined) {
@@ -150,7 +178,27 @@ TEST_F(InstalledTest, IsWithinAK0sThatHasItsCertificate) {
   const InstalledEtcd etcd = FindOne();
   EXPECT_EQ(etcd.data_dir, "/srv/k0s/etcd");
   EXPECT_EQ(etcd.user, "etcd");
-  EXPECT_TRUE(etcd.settings_files.empty()) << "no command may edit or start it";
+  EXPECT_TRUE(etcd.settings_files.empty()) << "no command may edit it";
+  EXPECT_EQ(etcd.name, "db-1");
+  EXPECT_EQ(NoteOnApiServer(ReadApiServer(disk_)).found.find("/etc/kubernetes"), std::string::npos);
+  EXPECT_EQ(ReadApiServer(disk_).ca_file, "/srv/k0s/pki/ca.crt");
+}
+
+TEST_F(InstalledTest, FollowsTheConfigurationOfK0s) {
+  Put(disk_, "/etc/systemd/system/k0scontroller.service",
+      "[Service]\nExecStart=/usr/local/bin/k0s controller -c /etc/own.yaml\n");
+  Put(disk_, "/var/lib/k0s/pki/etcd/server.crt", "");
+  Put(disk_, "/etc/own.yaml",
+      "spec:\n  storage: {etcd: {extraArgs: {name: m1}}}\n"
+      "  api: {extraArgs: {encryption-provider-config: /etc/keys.yaml}}\n");
+  EXPECT_EQ(FindOne().name, "m1");
+  const K0sFiles files = FindOne().k0s_files.value_or(K0sFiles());
+  EXPECT_EQ(files.config, "/etc/own.yaml");
+  EXPECT_EQ(files.encryption_file, "/etc/keys.yaml");
+  for (const char* text : {"spec: [", "spec: {api: {rawArgs: [--a=b]}}"}) {
+    ASSERT_TRUE(WriteAtomically(disk_, "/etc/own.yaml", text).ok());
+    EXPECT_FALSE(FindOne().k0s_files) << text;
+  }
 }
 
 TEST_F(InstalledTest, IsAskedWithTheCertificatesOfTalos) {

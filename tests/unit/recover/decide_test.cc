@@ -429,6 +429,61 @@ TEST_F(DecideTest, WithoutDataAndBackupsNothingIsDone) {
   EXPECT_TRUE(Refuses("--from FILE"));
 }
 
+TEST_F(DecideTest, WithoutDataTheNewestSnapshotOfTheDistributionIsSuggested) {
+  SetDamage({0, 1, 2}, Damage::kErased);
+  ClusterSurvey& survey = Survey();
+  survey.distribution = "k3s";
+  survey.members[1].host = "10.0.0.2";
+  HostOfMember(survey, 0).native_snapshot = {"/db/older", WallTime(Seconds(1))};
+  HostOfMember(survey, 1).native_snapshot = {"/db/newer", WallTime(Seconds(2))};
+  EXPECT_EQ(Choose(), "none");
+  EXPECT_TRUE(Refuses("recover --from /db/newer` on b"));
+  EXPECT_FALSE(Refuses("no backup"));
+}
+
+TEST_F(DecideTest, ARestoreMentionsOnlyANewerSnapshotOfTheDistribution) {
+  SetDamage({0, 1, 2}, Damage::kErased);
+  Archive(100);
+  ClusterSurvey& survey = Survey();
+  survey.states.front().time = WallTime(Seconds(100));
+  for (const int written : {99, 101}) {
+    HostOfMember(survey, 0).native_snapshot = {"/db/own", WallTime(Seconds(written))};
+    const std::string text = TextOf(Propose(survey, Decide(survey, {}), {}, restore::Plan()));
+    EXPECT_EQ(text.find("--from /db/own") != std::string::npos, written > 100) << text;
+  }
+}
+
+TEST_F(DecideTest, OnlyAStoppedK0sIsStartedAndNoDistributionIsReplaced) {
+  for (const std::string distribution : {"k0s", "k3s", "rke2", "openshift"}) {
+    const auto choose = [&](Damage damage) {
+      SetWorking({0, 1});
+      SetDamage({2}, damage);
+      for (MemberFacts& each : Survey().members)
+        each.host_facts.value().distribution = distribution;
+      return Choose();
+    };
+    EXPECT_EQ(choose(Damage::kNone), distribution == "k0s" ? "start" : "none");
+    EXPECT_EQ(choose(Damage::kErased), "none");
+    EXPECT_TRUE(Refuses("help " + distribution));
+  }
+}
+
+TEST_F(DecideTest, AGoneKubeadmNodeReturnsWithKubeadmJoin) {
+  At(1).is_gone = At(2).is_gone = true;
+  ClusterSurvey& survey = Survey();
+  const auto describe = [&] {
+    const Proposal proposal = Propose(survey, Decide(survey, {}), {}, restore::Plan());
+    std::string text = TextOf(proposal);
+    for (const NextStep& step : proposal.next_steps) text += "\nNEXT " + step.text.Format();
+    return text;
+  };
+  EXPECT_TRUE(testing::HasParts(describe(), {"--host b=SSH-TARGET"}));
+  HostOfMember(survey, 0).runner = machine::Runner::kStaticPod;
+  EXPECT_TRUE(testing::HasParts(describe(), {"NEXT The cluster now has only 1 member",
+                                             "kubectl delete node", "kubeadm join"}));
+  EXPECT_EQ(describe().find("SSH-TARGET"), std::string::npos);
+}
+
 // Executes the printed steps of one member, with shell functions in place of the distribution.
 // The data is behind a symlink: as with a mount point, renaming the path does not empty the disk.
 class PrintedSteps : public ::testing::TestWithParam<std::string> {
@@ -440,15 +495,14 @@ class PrintedSteps : public ::testing::TestWithParam<std::string> {
     std::filesystem::create_directory_symlink(dir_ / "disk", link_);
   }
 
-  // Whether the member was started or reset. Like a paste, this continues after a failed step.
+  // Whether the member was started. Like a paste, this continues after a failed step.
   bool Proceeds(const std::string& name, const std::string& overrides = "") {
     std::vector<MemberFacts> members = {{.member = {.name = "a"}}, {.member = {.name = "b"}}};
     for (MemberFacts& each : members) {
-      each.host_facts.emplace().data_dir = is_k0s_ ? link_ : link_ / "etcd";
+      each.host_facts.emplace().data_dir = link_ / "etcd";
     }
     std::string script =
         "systemctl() { [ $1 = stop ] || touch proceeded; }\n"
-        "k0s() { [ $1 = restore ] || touch proceeded; }\n"
         "k3s() { :; }; rke2() { :; }; rke2-killall.sh() { :; }\n" +
         overrides;
     const std::string prefix = "On " + name + ": ";
@@ -463,9 +517,8 @@ class PrintedSteps : public ::testing::TestWithParam<std::string> {
   }
 
   const warden::testing::TempDir dir_;
-  const bool is_k0s_ = GetParam() == "k0s";
-  const Files::Path link_ = dir_ / (is_k0s_ ? "data dir/etcd" : "data dir/server/db");
-  const Files::Path aside_ = (is_k0s_ ? link_.parent_path() : link_).string() + ".pre-restore-1";
+  const Files::Path link_ = dir_ / "data dir/server/db";
+  const Files::Path aside_ = link_.string() + ".pre-restore-1";
 };
 
 TEST_P(PrintedSteps, EmptyTheDiskAndKeepTheOldData) {
@@ -488,7 +541,20 @@ TEST_P(PrintedSteps, WorkOnAHostWithoutData) {
   EXPECT_TRUE(Proceeds("b"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Distributions, PrintedSteps, ::testing::Values("k3s", "rke2", "k0s"));
+INSTANTIATE_TEST_SUITE_P(Distributions, PrintedSteps, ::testing::Values("k3s", "rke2"));
+
+TEST(Rke2Steps, UseTheDirectoriesOfTheHost) {
+  MemberFacts member{.member = {.name = "a"}};
+  HostFacts& host = member.host_facts.emplace();
+  host.data_dir = "/srv/rke2/server/db/etcd";
+  host.distribution_binary = "/opt/rke2/bin/rke2";
+  std::string commands;
+  for (const NextStep& step : ListRestoreSteps("rke2", {member}, "/s.db", "1"))
+    commands += step.command + "\n";
+  EXPECT_TRUE(
+      testing::HasParts(commands, {"RKE2_DATA_DIR=/srv/rke2 /opt/rke2/bin/rke2-killall.sh",
+                                   "\n/opt/rke2/bin/rke2 server", "--data-dir=/srv/rke2 "}));
+}
 
 TEST(AgentCommand, HasTheHostAsOneArgumentAndLeavesHostKeysToTheUser) {
   const std::string line = Join(remote::AgentCommand({"a; b"}, {.sha256 = "00"}), "\n");
