@@ -77,7 +77,7 @@ class Handover(Scenario):
             expect(report, warden.run("member", "replace", "m3", "--dry-run"), 1, "help k0s")
             others[0].stop()
             expect(report, warden.run(*recover, "--yes"), 0, "Start m2")
-            expect(report, warden.run(*recover, "--yes", "--from=latest"), 0, "check snapshot-hash")
+            expect(report, warden.run(*recover, "--yes", "--from=latest"), 0, "Compare the cluster")
             expect(report, warden.run(*recover, "--yes", "--undo"), 0)
             recover.append("--distribution=k0s")
         for member in cluster.members if self.survivor == "nothing" else others:

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -64,9 +65,12 @@ TEST(RestoreCheck, PassesAClusterThatIsWhatWasPlanned) {
 TEST(RestoreCheck, SaysWhichMembersListenOnlyOnTheirOwnHosts) {
   for (const std::size_t local : {0, 1, 2}) {
     ClusterAnswers answers = MakeAllAnswers();
+    std::set<std::uint64_t> others;
+    for (const MemberAnswers& each : answers.members) others.insert(each.identity.member_id);
     answers.members = {answers.members[local]};
+    others.erase(answers.members.front().identity.member_id);
     EXPECT_FALSE(AllOk(Judge(MakeExpected(), answers)));
-    answers.hidden = {kMemberIds[(local + 1) % 3], kMemberIds[(local + 2) % 3]};
+    answers.hidden = others;
     const Findings report = Judge(MakeExpected(), answers);
     EXPECT_TRUE(AllOk(report)) << FirstProblem(report);
     EXPECT_EQ(Find(report, "members").severity, Severity::kNotChecked);
