@@ -221,7 +221,7 @@ TEST(Keeping, AnAbandonedChainKeepsItsBaseOnlyForChangesThatNoBackupHas) {
   Brief last = BackupAt(3);
   EXPECT_TRUE(FindProtectedBases({last, base}, archive).empty());
   EXPECT_EQ(FindProtectedBases({BackupAt(5), base}, archive), std::set{base.id})
-      << "a backup from after the wipe has other data, whatever its revision";
+      << "a backup from after the wipe is on another timeline, whatever its revision";
   last.revision = 1'009;
   EXPECT_EQ(FindProtectedBases({last, base}, archive), std::set{base.id});
 }
