@@ -236,7 +236,6 @@ void PolicyCheck::CheckUploads() {
 
 void PolicyCheck::CheckRefusal() {
   Report& report = context_.report;
-  const StoredBackups& backups = context_.inventory.Scan();
   const backup::Job& job = context_.host.last_job();
   report.Require(job.error.find("more are needed") != std::string::npos,
                  "rule 5: a refusal says how much space is needed", job.error);
@@ -249,15 +248,8 @@ void PolicyCheck::CheckRefusal() {
   }
 
   const Options options = ListOptions();
-  const WhenFull setting = config_.disk.when_full;
-  Bytes removable = context_.ScratchBytes();
-  if (!MayHaveLostData()) removable += SumBytes(backups, options.expired);
-  for (const std::string& id : options.offloadable) {
-    if (setting != WhenFull::kRefuse && !IsBase(id)) removable += backups.at(id).local_bytes;
-  }
-  if (setting == WhenFull::kThin) {
-    removable += SumBytes(backups, options.quarantined);
-    if (!IsKnownToBeCorrupt()) removable += SumThinnable(options);
+  const Bytes removable = SumRemovable(options);
+  if (config_.disk.when_full == WhenFull::kThin) {
     if (!options.pending.empty() && !IsOverdue()) report.Count("room: none, because uploads wait");
     report.Count("room: none, because it would not help");
   }
@@ -300,6 +292,30 @@ void PolicyCheck::CheckCompressed(const std::string& rule) {
 bool PolicyCheck::WasInterrupted() const {
   return disk_.has_snapshots() || disk_.reader_bytes() > 0 ||
          context_.bucket.failures() != bucket_failures_;
+}
+
+Bytes PolicyCheck::SumRemainingSteps() const {
+  const Options options = ListOptions();
+  Bytes bytes = SumRemovable(options);
+  // The host cannot know in advance that an offload will be refused.
+  for (const std::string& id : options.copied) {
+    const StoredBackup& stored = context_.inventory.Scan().at(id);
+    if (stored.IsPinnedBy("off-site archive", TrustedNow())) bytes += stored.local_bytes;
+  }
+  return bytes;
+}
+
+Bytes PolicyCheck::SumRemovable(const Options& options) const {
+  const StoredBackups& backups = context_.inventory.Scan();
+  const WhenFull setting = config_.disk.when_full;
+  Bytes bytes = context_.ScratchBytes();
+  if (!MayHaveLostData()) bytes += SumBytes(backups, options.expired);
+  for (const std::string& id : options.offloadable) {
+    if (setting != WhenFull::kRefuse && !IsBase(id)) bytes += backups.at(id).local_bytes;
+  }
+  if (setting != WhenFull::kThin) return bytes;
+  bytes += SumBytes(backups, options.quarantined);
+  return IsKnownToBeCorrupt() ? bytes : bytes + SumThinnable(options);
 }
 
 Bytes PolicyCheck::SumThinnable(const Options& options) const {

@@ -38,6 +38,8 @@ class PolicyCheck {
   bool has_given_up_history() const { return has_given_up_history_; }  // in this task
   // Whether this task was right to stop halfway.
   bool WasInterrupted() const;
+  // What the host could still hope to free.
+  Bytes SumRemainingSteps() const;
 
  private:
   // What could be done with each local backup that no pin or rule for the newest protects.
@@ -61,6 +63,7 @@ class PolicyCheck {
   void CheckSpread();
   void CheckCompressed(const std::string& rule);
   void CheckUploads();
+  Bytes SumRemovable(const Options& options) const;
   Bytes SumThinnable(const Options& options) const;
   Ids FindDueAtDestination() const;  // may include too many
   bool IsBase(const std::string& id) const;

@@ -24,8 +24,9 @@ void SpaceCheck::BeforeTask(Task task) {
 void SpaceCheck::AfterTask() {
   Report& report = context_.report;
   if (policy_.has_given_up_history() && !policy_.WasInterrupted()) {
+    // The records of one step can make the rest of the plan fall short, and the host then stops.
     const Bytes needed = context_.cluster.database_bytes() - 2 * kRecordBytes;
-    report.Require(has_snapshot_begun_ || context_.Room() + context_.ScratchBytes() >= needed,
+    report.Require(has_snapshot_begun_ || context_.Room() + policy_.SumRemainingSteps() >= needed,
                    "nothing is deleted unless it helps", fmt::format("room {}", context_.Room()));
   }
   if (task_ == Task::kStart && !context_.host.is_running()) {
