@@ -38,7 +38,7 @@ set(warden_tier_ci
   "integration\\.(init_service|routes)"
   # Guards against data loss that take little CPU time.
   "integration\\.(copy_guards|destination|restore_misuse|retention|(data_loss|member_changes)_3_4)"
-  "integration\\.(divergence|pasted_times|recover_repairs|recoverability|stale_member)"
+  "integration\\.(distributions|divergence|pasted_times|recover_repairs|recoverability|stale_member)"
   "power_cuts\\.seeds"
   "integration\\.(backup_delete|control_plane_files|lost_control_plane|standard_tools)"
   change_form

@@ -228,8 +228,10 @@ Findings CheckHealth(const ClusterFacts& facts) {
   }
   // Hashing stalls a member's writes, so by default a backup leaves out the leader.
   const auto& backup = facts.config.backup;
+  // No setting helps if the other members listen only on loopback, which other checks report.
+  const bool reaches_peers = std::ranges::none_of(facts.health.members, &health::Member::is_hidden);
   if (backup && backup->attest != config::AttestPolicy::kAll && !facts.config.hashkv &&
-      facts.health.voters > 1) {
+      facts.health.voters > 1 && reaches_peers) {
     checks.push_back({.severity = Severity::kNotChecked,
                       .subject = "consistency",
                       .found = "the leader's data is not compared with the other members",

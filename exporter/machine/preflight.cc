@@ -86,7 +86,7 @@ Result<std::string> FindBinaryVersion(const InstalledEtcd& etcd, const Env& env)
     WARDEN_ASSIGN_OR_RETURN(const FileOwner owner, env.files.Owner(path));
     if (runs_as_root || owner.user == 0 || (self.ok() && self->user == owner.user)) continue;
     return NotUnderstood(path.string() + " belongs to another user, so it is not executed",
-                         "run `chown root " + path.string() + "`");
+                         "run `sudo chown root " + path.string() + "`");
   }
   WARDEN_ASSIGN_OR_RETURN(const std::string output,
                           ReadOutput({program.string(), "--version"}, kVersionTimeout, env.stop));

@@ -6,7 +6,8 @@ from lab.cluster import Cluster, Member
 from lab.terminal import AS_OPERATOR, Terminal
 
 COMMAND = re.compile(r"`((?:sudo|etcd-warden|journalctl|systemctl|openssl|chown|chmod|ls|ip) [^`]*)`")
-HAS_BLANK = re.compile(r"(?<![\w/=-])[A-Z]{3,}(?![\w=])|\.\.\.")
+# A command with a blank to fill in, or one that opens an editor.
+NEEDS_INPUT = re.compile(r"(?<![\w/=-])[A-Z]{3,}(?![\w=])|\.\.\.|sudo systemctl edit")
 # These exit with 1 or 3 to report a problem, which is then the answer and no failure.
 REPORT = re.compile(r"etcd-warden (status|doctor|recover)\b|systemctl status")
 # `recover` would ask for confirmation, and `member update` would repair what is being tested.
@@ -24,7 +25,7 @@ def find_hints(text: str, cluster: Cluster, default: Member) -> dict[tuple[Membe
         # A remedy can be on the line below its problem.
         if named := re.search(r"\bm(\d)\b", before):
             subject = cluster.members[int(named[1]) - 1]
-        if first and not HAS_BLANK.search(first[1]):
+        if first and not NEEDS_INPUT.search(first[1]):
             is_ours = "etcd-warden " in first[1] and not re.search(r"\bon\b", before[-40:])
             hints[default if is_ours else subject, first[1]] = None
     return hints
@@ -34,8 +35,6 @@ def describe_failure(member: Member, command: str) -> str | None:
     Terminal(member.machine)  # installs etcd-warden
     if PREVIEWED.search(command):
         command += " --dry-run"
-    # The lab has no editor, so this checks only that the unit exists.
-    command = command.replace("sudo systemctl edit ", "sudo systemctl show ")
     result = member.machine.begin(*AS_OPERATOR, "sh", "-c", command).finish(LIMIT)
     has_reported = REPORT.search(command) and result.code in (1, 3) and result.out
     return None if result.code == 0 or has_reported else f"`{command}` on {member}: {result}"
