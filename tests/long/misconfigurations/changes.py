@@ -1,7 +1,7 @@
 """Changes that have broken other people's clusters, each with the public report it comes from.
 
-`apply` makes the change on one member, before its restart. It returns the words that the output must
-contain to have named the change.
+`apply` makes the change on one member, before its restart. It returns the words that the output
+must contain to have named the change.
 """
 
 import shutil

@@ -5,7 +5,8 @@ import re
 from lab.cluster import Cluster, Member
 from lab.terminal import AS_OPERATOR, Terminal
 
-COMMAND = re.compile(r"`((?:sudo|etcd-warden|journalctl|systemctl|openssl|chown|chmod|ls|ip) [^`]*)`")
+PROGRAMS = "sudo|etcd-warden|journalctl|systemctl|openssl|chown|chmod|ls|ip"
+COMMAND = re.compile(f"`((?:{PROGRAMS}) [^`]*)`")
 # A command with a blank to fill in, or one that opens an editor.
 NEEDS_INPUT = re.compile(r"(?<![\w/=-])[A-Z]{3,}(?![\w=])|\.\.\.|sudo systemctl edit")
 # These exit with 1 or 3 to report a problem, which is then the answer and no failure.

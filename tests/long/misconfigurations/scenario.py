@@ -137,7 +137,9 @@ class Misconfiguration(Scenario):
         report.judge(NO_GUESS, output if "hung" in output else None)
 
         found = hints.find_hints(text_of(result), cluster, operator)
-        found |= hints.find_hints(text_of(Terminal(changed.machine).run("status")), cluster, changed)
+        found |= hints.find_hints(
+            text_of(Terminal(changed.machine).run("status")), cluster, changed
+        )
         judge_hints(report, found)
 
 

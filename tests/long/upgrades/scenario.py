@@ -93,7 +93,7 @@ def describe_end_state(world: World, cluster: Cluster) -> str | None:
         for member in cluster.members:
             client = member.connect()
             if difference := describe_difference(expected, client.state(revision)):
-                return f"{member} has other data than the client wrote: {difference}"
+                return f"the data of {member} differs from the client's log: {difference}"
             if len(client.call("cluster/member/list")["members"]) != len(cluster.members):
                 return f"{member} lists members that do not exist"
     return None

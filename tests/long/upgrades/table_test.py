@@ -14,7 +14,9 @@ JOBS = 3
 class Table(unittest.TestCase):
     def test_the_verdict_agrees_with_a_rolling_upgrade(self) -> None:
         for version in VERSIONS:
-            if missing := programs.missing_server(Installation(version=version, destination="none")):
+            if missing := programs.missing_server(
+                Installation(version=version, destination="none")
+            ):
                 self.skipTest(missing)
         names = os.environ.get("WARDEN_CASES", "").split() or list(CASES)
         runner.check_all(self, [Upgrade(name) for name in names], JOBS)

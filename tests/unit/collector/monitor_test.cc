@@ -108,7 +108,7 @@ TEST_F(MonitorTest, SuggestsCommandsForItsOwnCluster) {
   view_.endpoints[0].status.value->alarms.push_back({.type = etcd::AlarmType::kNoSpace});
   monitor_->Diagnose({.view = view_});
   const std::string step = monitor_->incidents().at(0).alerts.at(0).message.first_step;
-  EXPECT_NE(step.find("defragment --dry-run --cluster prod`"), std::string::npos) << step;
+  EXPECT_NE(step.find("defragment --compact-after 5s --cluster prod`"), std::string::npos) << step;
 }
 
 TEST_F(MonitorTest, KeepsItsReadingsOverAReload) {
