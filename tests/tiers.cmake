@@ -40,6 +40,7 @@ set(warden_tier_ci
   "integration\\.(copy_guards|destination|restore_misuse|retention|(data_loss|member_changes)_3_4)"
   "integration\\.(distributions|divergence|pasted_times|recover_repairs|recoverability|stale_member)"
   "power_cuts\\.seeds"
+  misconfigurations_running
   "integration\\.(backup_delete|control_plane_files|lost_control_plane|standard_tools)"
   change_form
   stalls)

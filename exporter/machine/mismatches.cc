@@ -95,7 +95,8 @@ void ComparePeerUrls(const ComparedMember& member, Mismatches& found) {
 
   // A replaced or restored member gets its advertised URL.
   const bool fits_new_member = is_changed && ListensForPeersAt(setup, advertised);
-  if (fits_new_member && setup.stored.id == 0) return;
+  // The daemon cannot read the ID of a running member.
+  if (fits_new_member && setup.stored.id == 0 && !member.works) return;
   // A proxy can forward an unchanged URL to another port. That shows only while etcd is running.
   const bool is_certain = match == ListenerMatch::kOtherScheme || is_changed || member.is_running;
   const Setting listen = setup.Get(kListenPeerFlag);

@@ -1,5 +1,5 @@
-# See README.md. The smoke test is in the tier ci, and the table in full.
-foreach(part smoke table)
+# See README.md. The table is in the tier full, and the others in ci.
+foreach(part running smoke table)
   warden_add_test(misconfigurations_${part}
     COMMAND ${Python3_EXECUTABLE} -B -m unittest --verbose long.misconfigurations.${part}_test
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/tests)
