@@ -13,7 +13,7 @@
 namespace warden::machine {
 
 struct DownEtcd {
-  std::string source;                   // "etcd.service", "container/etcd-1"
+  std::string source;  // "etcd.service", "container/etcd-1"
   Runner runner = Runner::kService;
   std::string name = {};                // the member name; empty if unknown
   std::vector<std::string> urls = {};   // its client URLs
@@ -23,7 +23,7 @@ struct DownEtcd {
   std::optional<EtcdSetup> setup = {};  // only for a service or static pod of this host
   WallTime inspected = {};
   std::string distribution = {};  // its service can be active while etcd is down
-  Remedy disk_advice = {};  // set if the disk is too full for etcd to start
+  Remedy disk_advice = {};        // set if the disk is too full for etcd to start
 };
 
 std::vector<std::string> ClientUrlsOf(const InstalledEtcd& etcd);

@@ -50,8 +50,8 @@ struct EtcdSetup {
   // because the last exit of any other is better evidence.
   std::vector<Status> host_errors = {};
   SettingsVerdict trial = {};  // by the installed binary
-  std::string binary = {};   // a path or an image
-  std::string version = {};  // of the binary
+  std::string binary = {};     // a path or an image
+  std::string version = {};    // of the binary
   StoredMember stored = {};
   bool uses_data_dir = false;  // an etcd is running on the configured data directory
   // Set if the configured directory lacks the member's files, and this one has them.

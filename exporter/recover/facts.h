@@ -102,8 +102,8 @@ struct NativeSnapshot {
 };
 
 struct HostFacts {
-  Member member;        // from its data if possible, otherwise from etcd's settings
-  std::string source;   // where etcd was found, such as a systemd unit
+  Member member;       // from its data if possible, otherwise from etcd's settings
+  std::string source;  // where etcd was found, such as a systemd unit
   machine::Runner runner = machine::Runner::kService;
   std::string version;  // of etcd; empty: unknown
   std::string initial_cluster;

@@ -26,6 +26,7 @@
 #include "exporter/archive/recorder.h"
 #include "exporter/archive/retention.h"
 #include "exporter/backup/prune.h"
+#include "exporter/backup/summary_cache.h"
 #include "exporter/base/number.h"
 #include "exporter/base/text.h"
 #include "exporter/config/config.h"
@@ -230,10 +231,10 @@ class Installation {
   }
 
   Status PruneLocally() {
-    WARDEN_ASSIGN_OR_RETURN(const auto local, backup::ListBackups(files_, directory()));
+    WARDEN_ASSIGN_OR_RETURN(const auto local, backup::ReadSummary(files_, directory()));
     WARDEN_ASSIGN_OR_RETURN(const archive::ArchiveListing listing, store_.List());
     const archive::KeepPlan plan = archive::PlanKeeping(
-        local.backups, listing, {}, cluster_.backup->archive->keep_within, clock_.Now());
+        local->backups, listing, {}, cluster_.backup->archive->keep_within, clock_.Now());
     WARDEN_RETURN_IF_ERROR(archive::NoteDeleted(store_, plan.old_segments));
     for (const auto& segment : plan.old_segments) WARDEN_RETURN_IF_ERROR(store_.Remove(segment));
     return backup::Prune(files_, directory(), *cluster_.backup->retention, clock_.Now()).status();
