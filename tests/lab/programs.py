@@ -1,6 +1,7 @@
 """Finds the programs that an installation needs."""
 
 import shutil
+from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -11,11 +12,11 @@ if TYPE_CHECKING:
 
 S3_SERVER = ROOT / "build" / "s3-server" / "versitygw"
 SSHD = SERVERS / "sshd/usr/sbin/sshd"
-TOOLS = (
-    *("age", "age-keygen", "cc", "etcd", "etcdctl", "ip", "nft", "nsenter", "openssl"),
-    *("prometheus", "prometheus-alertmanager", "rclone", "setpriv", "ssh", str(SSHD)),
-    *("strace", "sudo"),
+CI_TOOLS = (
+    *("age", "age-keygen", "cc", "etcd", "etcdctl", "ip", "nsenter", "openssl", "prometheus"),
+    *("prometheus-alertmanager", "rclone", "setpriv", "strace", "sudo"),
 )
+TOOLS = (*CI_TOOLS, "nft", "ssh", str(SSHD))  # the tier `full` installs these
 
 
 def etcd_programs(version: str) -> dict[str, Path]:
@@ -27,8 +28,8 @@ def etcd_programs(version: str) -> dict[str, Path]:
     return {name: directory / name for name in ("etcd", "etcdctl", "etcdutl")}
 
 
-def missing_tools() -> list[str]:
-    return [name for name in TOOLS if not shutil.which(name)]
+def missing_tools(tools: Sequence[str] = TOOLS) -> list[str]:
+    return [name for name in tools if not shutil.which(name)]
 
 
 def missing_server(installation: "Installation") -> str | None:

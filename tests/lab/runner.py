@@ -120,11 +120,12 @@ def check_all(
     scenarios: Sequence[Scenario],
     jobs: int,
     known: Sequence[KnownFault] = (),
+    tools: Sequence[str] = programs.TOOLS,
 ) -> list[Outcome]:
     """Runs the scenarios as concurrent subtests. Returns the outcomes of those that passed."""
     if not sandbox.is_possible():
         test.skipTest(sandbox.NEEDS_ROOT)
-    test.assertEqual(programs.missing_tools(), [], "run deploy/dependencies --full")
+    test.assertEqual(programs.missing_tools(tools), [], "run deploy/dependencies --full")
     with ThreadPoolExecutor(jobs) as pool:
         runs = [
             programs.missing_server(each.installation) or pool.submit(play, each, None, known)

@@ -9,7 +9,7 @@ import unittest
 from dataclasses import dataclass
 from pathlib import Path
 
-from lab import credentials, runner
+from lab import credentials, programs, runner
 from lab.cluster import Cluster
 from lab.gateway import LONG_TIMEOUT, EtcdError
 from lab.history import Delete, Put
@@ -193,7 +193,8 @@ class Incidents(runner.Scenario):
 class Tasks(unittest.TestCase):
     def test_a_single_kubeadm_node(self) -> None:
         node = Installation(members=1, installer="kubeadm", version="3.6", tls=True, is_old=False)
-        runner.check_all(self, [Incidents(node, is_complete=False)], jobs=1)
+        incidents = Incidents(node, is_complete=False)
+        runner.check_all(self, [incidents], jobs=1, tools=programs.CI_TOOLS)
 
     def test_aged_clusters(self) -> None:
         layouts = [Installation(), Installation(installer="kubeadm", version="3.6", tls=True)]
