@@ -44,7 +44,7 @@ endfunction()
 
 warden_module(base
   LAYER ground
-  SOURCES account.cc act_as_owner.cc aes.cc background.cc base64.cc cause.cc channel.cc clock.cc crc32c.cc descriptors.cc
+  SOURCES account.cc act_as_owner.cc aes.cc background.cc base64.cc channel.cc clock.cc crc32c.cc descriptors.cc
           env.cc environment.cc file_system_probe.cc
           files.cc finding.cc host.cc http_date.cc interruption.cc ip_address.cc json.cc
           key_source.cc key_text.cc variables.cc

@@ -1,8 +1,6 @@
-// The fixed list of causes. Their names are the values of the metric label `cause`, and
-// docs/monitoring/diagnosis.md describes each.
+// The fixed list of causes. diagnosis/cause_table.cc has the name and the properties of each, and
+// docs/monitoring/diagnosis.md describes it.
 #pragma once
-
-#include <string_view>
 
 namespace warden {
 
@@ -25,6 +23,7 @@ enum class Cause {
   kNoNewConnections,
   // The member has a problem, but may still serve requests.
   kRestarts,
+  kFlapping,
   kProcessorStarved,
   kDiskSlow,
   kLinkCut,
@@ -71,6 +70,7 @@ enum class Cause {
   kObserverOverloaded,
   // A check could not be made.
   kUserRefused,
+  kLoginTimeout,
   kNotCovered,
   kOnlyLoopback,
   kReadUnknown,
@@ -80,7 +80,5 @@ enum class Cause {
 };
 inline constexpr Cause kLastCause = Cause::kDataUnknown;
 inline constexpr int kCauseCount = static_cast<int>(kLastCause) + 1;
-
-std::string_view CauseName(Cause cause);  // "no_connection", "disk_hangs", ...; "" for kNone
 
 }  // namespace warden

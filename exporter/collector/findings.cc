@@ -50,7 +50,7 @@ void RenderFindings(metrics::Page& page, const Subject& subject) {
                {cluster,
                 {metrics::kMemberLabel, finding.member_id == 0 ? "" : FormatId(finding.member_id)},
                 {"member", finding.member},
-                {"cause", std::string(CauseName(finding.cause))},
+                {"cause", std::string(diagnosis::CauseName(finding.cause))},
                 {"level", std::string(diagnosis::LevelName(finding.severity))},
                 {"peer", finding.peer},
                 {"alert", finding.alert}});

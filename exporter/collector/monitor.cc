@@ -22,10 +22,9 @@ constexpr Seconds kCertificateAge{3600};
 bool MayHaveExpiredCertificate(const diagnosis::Verdict& verdict,
                                const diagnosis::MemberVerdict& member) {
   return std::ranges::any_of(verdict.findings, [&](const Finding& finding) {
-    return finding.cause == Cause::kLinkCut || finding.cause == Cause::kPeerCertificateExpired ||
-           finding.cause == Cause::kNoQuorum ||
-           (finding.member_id == member.id &&
-            (finding.cause == Cause::kCallHangs || finding.cause == Cause::kNoLeader));
+    const diagnosis::CauseEntry& cause = diagnosis::EntryOf(finding.cause);
+    return cause.follow_up == diagnosis::CauseEntry::FollowUp::kAllCertificates ||
+           (finding.member_id == member.id && cause.SuspectsOwnCertificate());
   });
 }
 

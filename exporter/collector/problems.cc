@@ -55,7 +55,7 @@ Problem ToProblem(const Finding& finding, WallTime now) {
                   .member_id = finding.member_id,
                   .member = finding.member,
                   .is_confirmed = !finding.since || now - *finding.since > kTransientFindingMax};
-  if (finding.alert == "EtcdCheckDisabled") problem.cause = CauseName(finding.cause);
+  if (finding.alert == "EtcdCheckDisabled") problem.cause = diagnosis::CauseName(finding.cause);
   return problem;
 }
 
@@ -76,9 +76,7 @@ std::string ListFailedMembers(const diagnosis::Verdict& verdict) {
 
 std::string DescribeReason(const diagnosis::AlertCandidate& alert,
                            const diagnosis::Verdict& verdict) {
-  const auto causes = diagnosis::CauseTable();
-  const auto entry = std::ranges::find(causes, alert.likely_cause, &diagnosis::CauseEntry::cause);
-  std::string words = entry == causes.end() ? "" : entry->words;
+  std::string words = diagnosis::EntryOf(alert.likely_cause).alert.words;
   const std::string members =
       diagnosis::ReportsClusterDown(alert.alert) ? ListFailedMembers(verdict) : "";
   if (members.empty()) return words;
@@ -145,7 +143,7 @@ void RenderProblem(metrics::Page& page, const std::string& cluster, const Proble
   page.Gauge("problem",
              "A problem that should raise the named alert. The value is the code of its likely "
              "cause, or 1.",
-             diagnosis::CodeOf(problem.likely_cause),
+             diagnosis::EntryOf(problem.likely_cause).alert.code,
              {{metrics::kClusterLabel, cluster},
               {"alert", problem.alert},
               {"severity", problem.severity},
@@ -177,7 +175,8 @@ void RenderProblemText(metrics::Page& page, const std::string& cluster, const Pr
               OptionalMemberLabel(problem.member_id),
               {"member", problem.member},
               {"address", problem.address},
-              {"cause", problem.cause.empty() ? std::string(CauseName(text.cause)) : problem.cause},
+              {"cause", problem.cause.empty() ? std::string(diagnosis::CauseName(text.cause))
+                                              : problem.cause},
               {"peer", problem.peer},
               {"destination", problem.destination},
               {"incident", problem.incident},

@@ -341,9 +341,7 @@ void AddFailure(const Context& context, const ObservedMember& observed) {
             ? ". The other member has a quorum"
             : ". The other " + std::to_string(verdict.voters_working) + " members have a quorum";
   }
-  const bool is_transient = finding.cause == Cause::kDefragmenting ||
-                            finding.cause == Cause::kLagging ||
-                            finding.cause == Cause::kReceivingSnapshot;
+  const bool is_transient = EntryOf(finding.cause).course == CauseEntry::Course::kTransient;
   finding.severity = is_transient ? Severity::kWarning : Severity::kError;
   finding.alert = is_transient ? "EtcdMemberAtRisk" : "EtcdMemberNotWorking";
   context.AddFault(observed, std::move(finding));

@@ -13,19 +13,11 @@ namespace {
 
 // Whether stopping and starting this member is expected to cause the finding.
 bool FollowsFromRestart(const Finding& finding, const MemberVerdict& member) {
-  const bool is_own = finding.key() == member.key();
-  switch (finding.cause) {
-    case Cause::kNoTolerance:
-      return member.is_down();
-    case Cause::kLinkCut:
-    case Cause::kLinkSlow:
-    case Cause::kLagging:
-    case Cause::kRestarts:
-      return is_own;
-    default:
-      return is_own && member.is_down() &&
-             (ReportsMemberDown(finding.alert) || finding.alert == "EtcdMemberAtRisk");
-  }
+  if (finding.cause == Cause::kNoTolerance) return member.is_down();
+  if (finding.key() != member.key()) return false;
+  if (EntryOf(finding.cause).course != CauseEntry::Course::kLasting) return true;
+  return member.is_down() &&
+         (ReportsMemberDown(finding.alert) || finding.alert == "EtcdMemberAtRisk");
 }
 
 void ApplyMaintenance(const Context& context, const etcd::MaintenanceWindow& window) {

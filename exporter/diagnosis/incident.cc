@@ -1,6 +1,7 @@
 #include "exporter/diagnosis/incident.h"
 
 #include "exporter/diagnosis/alert_table.h"
+#include "exporter/diagnosis/cause_table.h"
 
 namespace warden::diagnosis {
 namespace {

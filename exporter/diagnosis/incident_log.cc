@@ -1,7 +1,6 @@
 #include "exporter/diagnosis/incident_log.h"
 
 #include <algorithm>
-#include <array>
 #include <tuple>
 #include <utility>
 
@@ -21,10 +20,7 @@ constexpr std::chrono::minutes kRecurrenceWindow{10};
 
 // Whether the finding is neither a cause nor a symptom of other findings.
 bool IsIndependent(const Finding& finding) {
-  constexpr std::array kIndependentCauses = {Cause::kWatchersGrow,  Cause::kLeasesGrow,
-                                             Cause::kClockOff,      Cause::kVersionUnsafe,
-                                             Cause::kRestartUnsafe, Cause::kDataLost};
-  return std::ranges::count(kIndependentCauses, finding.cause) > 0;
+  return EntryOf(finding.cause).role == CauseEntry::Role::kIndependent;
 }
 
 Topic TopicOf(const Finding& finding) {
@@ -125,10 +121,7 @@ std::vector<const Finding*> ListByPrecedence(const Verdict& verdict) {
 }  // namespace
 
 bool IsSymptom(const Finding& finding) {
-  constexpr std::array kSymptoms = {
-      Cause::kNoTolerance,     Cause::kElections,      Cause::kLinkSlow, Cause::kSlowRequests,
-      Cause::kFailingRequests, Cause::kWatchersBehind, Cause::kLagging};
-  return std::ranges::count(kSymptoms, finding.cause) > 0;
+  return EntryOf(finding.cause).role == CauseEntry::Role::kSymptom;
 }
 
 std::size_t IncidentLog::Assign(const Finding& finding, WallTime now) {

@@ -14,11 +14,6 @@ std::string_view StateName(MemberState state) {
   return kNames.at(static_cast<std::size_t>(state));
 }
 
-bool IsObserverCause(Cause cause) {
-  return cause == Cause::kLookupFailed || cause == Cause::kPathBlocked ||
-         cause == Cause::kClientCertificate || cause == Cause::kObserverOverloaded;
-}
-
 std::string_view LevelName(Severity severity) {
   if (severity == Severity::kError) return "critical";
   if (severity == Severity::kWarning) return "warning";

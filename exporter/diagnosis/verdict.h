@@ -11,6 +11,7 @@
 
 #include "exporter/base/finding.h"
 #include "exporter/base/validity.h"
+#include "exporter/diagnosis/cause_table.h"
 #include "exporter/etcd/member_metrics.h"
 #include "exporter/etcd/quota.h"
 #include "exporter/etcd/view.h"
@@ -24,9 +25,6 @@ enum class MemberState {
   kUnknown,      // the check could not be made
 };
 std::string_view StateName(MemberState state);  // "works", "fails", "unreachable", "unknown"
-
-// Whether the cause is a problem of etcd-warden or its host, and says nothing about etcd.
-bool IsObserverCause(Cause cause);
 
 std::string_view LevelName(Severity severity);  // "critical", "warning", "note", "unknown"
 

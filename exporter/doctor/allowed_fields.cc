@@ -9,6 +9,7 @@
 #include "exporter/base/number.h"
 #include "exporter/base/redact.h"
 #include "exporter/base/text.h"
+#include "exporter/diagnosis/cause_table.h"
 #include "exporter/doctor/allowed_logs.h"
 
 namespace warden::doctor {
@@ -16,13 +17,7 @@ namespace {
 
 constexpr const char* kOmittedValue = "<omitted>";
 
-// The text of these findings has only figures and member names. Others can quote an error, a log
-// line or the largest key prefixes.
-constexpr std::array kCausesWithFigures = {
-    Cause::kDiskSlow,  Cause::kDiskHangs,      Cause::kProcessorStarved, Cause::kLinkSlow,
-    Cause::kRestarts,  Cause::kWatchersGrow,   Cause::kWatchersBehind,   Cause::kLeasesGrow,
-    Cause::kMemoryLow, Cause::kDescriptorsLow, Cause::kClockOff,         Cause::kVersionUnsafe,
-    Cause::kLagging,   Cause::kSizeSkew,       Cause::kElections};
+// The text of these checks has only figures and member names.
 constexpr auto kSubjectsWithFigures = std::to_array<std::string_view>(
     {"backup policy", "clock", "projected disk use", "room for backups"});
 
@@ -133,12 +128,12 @@ Json FilterFinding(const Finding& finding) {
   Json filtered{{"severity", SeverityName(finding.severity)},
                 {"cluster", finding.cluster},
                 {"subject", Redact(finding.subject)},
-                {"cause", CauseName(finding.cause)},
+                {"cause", diagnosis::CauseName(finding.cause)},
                 {"alert", finding.alert},
                 {"member", Redact(finding.member)},
                 {"peer", Redact(finding.peer)},
                 {"since", TimeOrNull(finding.since)}};
-  if (std::ranges::count(kCausesWithFigures, finding.cause) > 0 ||
+  if (diagnosis::EntryOf(finding.cause).text == diagnosis::CauseEntry::Text::kFigures ||
       IsAllowed(kSubjectsWithFigures, finding.subject)) {
     filtered["found"] = Redact(finding.found);
   } else if (finding.severity != Severity::kOk) {

@@ -1,7 +1,6 @@
 #include "exporter/doctor/cluster.h"
 
 #include <algorithm>
-#include <array>
 #include <set>
 
 #include "exporter/base/text.h"
@@ -135,10 +134,6 @@ Finding JudgeUncovered(const etcd::Member& member, bool is_reached, const Cluste
 
 // What the other checks say in their own words.
 bool IsSaidElsewhere(const Finding& finding, const ClusterFacts& facts) {
-  constexpr std::array kElsewhere = {Cause::kNoConnection,     Cause::kHandshakeRefused,
-                                     Cause::kNotStarted,       Cause::kWrongCluster,
-                                     Cause::kUserRefused,      Cause::kClockOff,
-                                     Cause::kClientCertificate};
   if (finding.alert.starts_with("EtcdCertificate")) return true;
   // The daemon, or the peers of a member, can find a fault that the endpoints do not show here.
   const auto member = std::ranges::find(facts.health.members, finding.key(), &health::Member::key);
@@ -147,7 +142,8 @@ bool IsSaidElsewhere(const Finding& finding, const ClusterFacts& facts) {
       (member->status || std::ranges::any_of(facts.view.endpoints, [&](const EndpointView& each) {
          return each.status.ok() && each.endpoint.url == member->endpoint;
        }));
-  return !is_unseen && std::ranges::count(kElsewhere, finding.cause) > 0;
+  return !is_unseen &&
+         diagnosis::EntryOf(finding.cause).in_doctor == diagnosis::CauseEntry::InDoctor::kOwnCheck;
 }
 
 Finding ToCheck(Finding finding, std::string subject) {

@@ -28,7 +28,7 @@ bool IsDownAt(const diagnosis::MemberVerdict& member, const std::vector<std::str
 void DropConnectionAdvice(diagnosis::MemberVerdict& member, Findings& findings) {
   for (Finding& finding : findings) {
     if (finding.key() != member.key()) continue;
-    if (finding.cause != Cause::kNoConnection && finding.cause != Cause::kCallHangs) continue;
+    if (!diagnosis::EntryOf(finding.cause).NeedsHostEvidence()) continue;
     std::erase(member.remedies, finding.advice);
     finding.advice = Remedy();
   }

@@ -17,7 +17,7 @@ Json ToJson(const Finding& finding) {
           {"subject", finding.subject},
           {"text", finding.found},
           {"alert", finding.alert},
-          {"cause", CauseName(finding.cause)},
+          {"cause", diagnosis::CauseName(finding.cause)},
           {"member", finding.member},
           {"member_id", finding.member_id == 0 ? Json(nullptr) : Json(FormatId(finding.member_id))},
           {"peer", finding.peer},
@@ -26,9 +26,12 @@ Json ToJson(const Finding& finding) {
 }
 
 Json ToJson(const diagnosis::Event& event) {
-  return {{"began", FormatTime(event.began)},         {"ended", TimeOrNull(event.ended)},
-          {"weight", WordOf(event.finding.severity)}, {"cause", CauseName(event.finding.cause)},
-          {"member", event.finding.member},           {"text", event.finding.found}};
+  return {{"began", FormatTime(event.began)},
+          {"ended", TimeOrNull(event.ended)},
+          {"weight", WordOf(event.finding.severity)},
+          {"cause", diagnosis::CauseName(event.finding.cause)},
+          {"member", event.finding.member},
+          {"text", event.finding.found}};
 }
 
 Json ToJson(const diagnosis::Election& election) {

@@ -103,7 +103,7 @@ Json CheckToJson(const Finding& check, const CommandPrinter& printer) {
           {"subject", check.subject},
           {"found", check.found},
           {"advice", check.advice.Format(printer)},
-          {"cause", CauseName(check.cause)},
+          {"cause", diagnosis::CauseName(check.cause)},
           {"member", check.member},
           {"since", TimeOrNull(check.since)}};
 }

@@ -111,7 +111,7 @@ Json MemberVerdictToJson(const diagnosis::MemberVerdict& member, const diagnosis
   for (const Finding& finding : verdict.findings) {
     if (!finding.member.empty() && finding.key() != member.key()) continue;
     findings.push_back(
-        {{"cause", CauseName(finding.cause)},
+        {{"cause", diagnosis::CauseName(finding.cause)},
          {"level", diagnosis::LevelName(finding.severity)},
          {"member", finding.member},
          {"member_id", finding.member_id == 0 ? Json(nullptr) : Json(FormatId(finding.member_id))},

@@ -32,8 +32,10 @@ TEST(AlertTable, IsWhatTheRulesAreGeneratedFrom) {
   for (const AlertDefinition& definition : AlertTable())
     tables["alerts"][std::string(definition.name)] = DescribeAlert(definition);
   for (const CauseEntry& each : CauseTable()) {
-    tables["causes"][std::string(CauseName(each.cause))] = {
-        {"code", each.code}, {"words", each.words}, {"first_step", each.first_step}};
+    const CauseText& text = each.alert;
+    if (text.code == kUnspecificCauseCode) continue;
+    tables["causes"][std::string(each.name)] = {
+        {"code", text.code}, {"words", text.words}, {"first_step", text.first_step}};
   }
   const std::string text = tables.dump(2) + "\n";
 

@@ -23,7 +23,7 @@ std::multiset<std::string> SummarizeChecks(const Findings& checks, Severity leas
   for (const Finding& check : checks) {
     if (check.severity < least) continue;
     lines.insert(fmt::format("{} {} {} {}", SeverityName(check.severity), check.subject,
-                             CauseName(check.cause), check.advice.Format()));
+                             diagnosis::CauseName(check.cause), check.advice.Format()));
   }
   return lines;
 }
