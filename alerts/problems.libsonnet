@@ -45,7 +45,7 @@ function(c, w)
       summary: self.headline + (if self.namesCause then w.quote(null, '{{ with .reason }}: {{ . }}{{ end }}', '') else ''),
       description: w.quote(
         if 'native' in self then name else null,
-        w.finding + ' {{ .effect }} ' + w.firstStep,
+        w.finding + '{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} ' + w.firstStep,
         '%s%s First step:%s' % [
           // With allAlerts, the mixin's thresholds apply instead of the daemon's conditions.
           if c.allAlerts then '' else text.content(self.condition) + ' ',

@@ -143,7 +143,7 @@ warden_module(diagnosis
   SOURCES alert_table.cc announce.cc cluster.cc data_loss.cc diagnose.cc disks.cc endpoints.cc failures.cc growth.cc
           impact.cc incident.cc incident_log.cc links.cc load.cc readings.cc roster.cc servers.cc shared_readings.cc
           cause_table.cc reporting.cc revision_gaps.cc slow_links.cc storage.cc trends.cc verdict.cc view_record.cc
-          visibility.cc)
+          member_record.cc unusual.cc visibility.cc)
 
 warden_module(machine
   LAYER observation

@@ -25,6 +25,7 @@ tests:
           etcdwarden_problem_info{etcd_cluster="prod", instance="a", alert="EtcdMemberNotWorking",
           member_id="a3", member="m3", address="m3:2379", cause="disk_hangs",
           reason="a disk is hung", finding="m3 has finished no fsync", finding_rest=" for 40 s.",
+          unusual="m3 is 200 entries behind (peers 0)",
           effect="Clients hang.", step="check the disk", step_rest=" with `dmesg`."}
         values: '_ _ 1 stale'
     alert_rule_test:
@@ -54,8 +55,8 @@ tests:
                 member m3 (m3:2379) of etcd cluster prod is reachable but cannot serve reads: a disk
                 is hung
               description: >-
-                Diagnosis: m3 has finished no fsync for 40 s. Clients hang. First step: check the
-                disk with `dmesg`.
+                Diagnosis: m3 has finished no fsync for 40 s. Unusual: m3 is 200 entries behind
+                (peers 0). Clients hang. First step: check the disk with `dmesg`.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotWorking.md
       - eval_time: 3m
         alertname: EtcdMemberNotWorking

@@ -50,6 +50,15 @@ LabelPair SplitIntoLabels(std::string_view text) {
   return {line.substr(0, length), line.substr(length)};
 }
 
+std::string JoinIntoLabel(const std::vector<std::string>& facts) {
+  std::string label;
+  for (const std::string& fact : facts) {
+    const std::string next = (label.empty() ? "" : "; ") + ToSingleLine(fact, fact.size());
+    if (label.size() + next.size() <= kLabelBytesMax) label += next;
+  }
+  return label;
+}
+
 ProblemText ProblemTextCache::Get(const std::string& problem, ProblemText current, WallTime now) {
   const MutexLock lock(mutex_);
   std::erase_if(entries_, [&](const auto& each) {

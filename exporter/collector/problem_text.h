@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "exporter/base/cause.h"
 #include "exporter/base/clock.h"
@@ -23,6 +24,7 @@ struct ProblemText {
   std::string finding = {};  // as in `status`, with the measurements
   std::string effect = {};
   std::string first_step = {};
+  std::vector<std::string> unusual = {};
 };
 
 // Two label values that give the text when concatenated.
@@ -34,6 +36,9 @@ struct LabelPair {
 // Splits the text over two labels. If it is still too long, drops its last clauses, but never part
 // of a command.
 LabelPair SplitIntoLabels(std::string_view text);
+
+// Joins as many whole facts as fit into one label.
+std::string JoinIntoLabel(const std::vector<std::string>& facts);
 
 // Each new text is a new series in Prometheus, and error messages differ in their timestamps and
 // request IDs. So this cache refreshes a problem's text less often the longer it lasts.

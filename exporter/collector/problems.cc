@@ -95,7 +95,8 @@ ProblemText ToProblemText(const diagnosis::AlertCandidate& alert,
           .reason = DescribeReason(alert, verdict),
           .finding = std::move(finding),
           .effect = message.effect + " Began at " + began + ".",
-          .first_step = message.first_step + "."};
+          .first_step = message.first_step + ".",
+          .unusual = message.unusual};
 }
 
 ProblemText ToProblemText(const Finding& finding, const std::string& cluster) {
@@ -183,6 +184,7 @@ void RenderProblemText(metrics::Page& page, const std::string& cluster, const Pr
               {"reason", SplitIntoLabels(text.reason).start},
               {"finding", finding.start},
               {"finding_rest", finding.rest},
+              {"unusual", JoinIntoLabel(text.unusual)},
               {"effect", SplitIntoLabels(text.effect).start},
               {"step", step.start},
               {"step_rest", step.rest}});
@@ -203,6 +205,8 @@ void RenderProblems(metrics::Page& page, const Subject& subject) {
       diagnosis::ListConsequences(diagnosis::ListRecentAlerts(subject.incidents, now));
   if (subject.view.maintenance && subject.view.maintenance->IsOpen(now))
     suppressed.insert({"EtcdEndpointDown", "EtcdMemberNotCovered"});
+  // The calls are refused for lack of a token, although the credentials may be right.
+  if (subject.verdict.Has(Cause::kLoginTimeout)) suppressed.insert("EtcdWardenAuthFailing");
 
   std::vector<Problem> problems;
   for (const diagnosis::Incident& incident : subject.incidents) {

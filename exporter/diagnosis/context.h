@@ -28,6 +28,11 @@ struct ObservedMember {
   }
   // Whether the member responded and its health check was conclusive.
   bool was_checked() const { return member.works() || member.state == MemberState::kFails; }
+  // Whether nothing listens at its address any more, as after an exit. Requires `readings`.
+  bool IsGone() const {
+    return member.state == MemberState::kUnreachable && !endpoint_view->is_connected &&
+           !readings->attempt().was_connected;
+  }
 };
 
 struct Context {
@@ -61,6 +66,10 @@ bool HasLoopbackMetrics(const Context& context, const ObservedMember& observed);
 // visibility.cc: reports the observer's own problems, and makes the members that they hide unknown.
 // Runs second, so that no later check blames such a member.
 void FindBlindSpots(Context& context);
+// member_record.cc: brings each member's record up to date. Runs before the checks that read it.
+void UpdateRecords(const Context& context);
+// unusual.cc: sets Verdict::unusual from the records.
+void RankUnusualFacts(const Context& context);
 // failures.cc: reports the most likely cause for each member that is not working.
 void ExplainFailures(const Context& context);
 // Returns the cause that ExplainFailures() reports for an unreachable member.
@@ -88,7 +97,8 @@ void CheckLinks(const Context& context);
 // responds slowly to all peers.
 bool IsSlowForAllPeers(const Context& context, const ObservedMember& observed);
 void CheckSlowLinks(const Context& context);
-// servers.cc: frequent restarts, and servers that share a member ID.
+// servers.cc: frequent restarts or outages, and servers that share a member ID. Runs after
+// CheckCluster().
 void CheckServers(const Context& context);
 // growth.cc: the time until the database reaches its quota, or nullopt if distant or unknown.
 std::optional<Seconds> ForecastByLastHour(const Context& context, const MemberVerdict& member);
@@ -102,6 +112,8 @@ std::string DescribeSyncTimes(const Context& context);
 void CheckDisks(const Context& context);
 // load.cc: slow or failing requests, watcher and lease leaks, memory, file descriptors and clocks.
 void CheckLoad(const Context& context);
+// Whether proposals have failed on the member in this interval, or many requests were slow.
+bool HaveClientsSuffered(const Context& context, const Interval& interval);
 // storage.cc: alarms, the quota, lag and differences between the databases.
 void CheckStorage(const Context& context);
 // cluster.cc: the quorum, stalled writes, elections, the membership and versions.
@@ -110,6 +122,11 @@ void CheckCluster(const Context& context);
 // impact.cc: downgrades findings during planned maintenance, and escalates long or multiple
 // outages. Runs after the checks above.
 void AdjustSeverities(const Context& context);
+
+// For a member whose record has `metrics_time_out`.
+inline constexpr const char* kLargeResponseAdvice =
+    "large packets may be getting lost, or its link or disk may be saturated; check the MTU with "
+    "`ping -M do -s 1472`, then the link's load, and the disk with `iostat -x 1`";
 
 std::string FormatCount(double count);      // "41"
 std::string FormatLatency(double seconds);  // "200 ms", "1.2 s"

@@ -70,10 +70,15 @@ void AddUnreadMetrics(const Context& context) {
           "if etcd has --listen-metrics-urls or --listen-client-http-urls, set that port in the "
           "cluster's member_metrics; " +
           std::string(kExposeMetricsAdvice);
+      if (observed.member.record.metrics_time_out) finding.advice = kLargeResponseAdvice;
       finding.alert = "EtcdCheckDisabled";
     }
     context.Add(observed, std::move(finding));
   }
+}
+
+bool IsStillSampled(const ObservedMember& observed) {
+  return observed.member.works() && observed.metrics() != nullptr && !observed.readings->Window();
 }
 
 void Append(const Context& context, const ObservedMember& observed, Finding finding,
@@ -217,17 +222,20 @@ Verdict Diagnose(const Evidence& evidence) {
          .advice = "back up and monitor the SQL database behind kine with its own tools"});
   } else {
     CountVoters(context);
+    UpdateRecords(context);
+    RankUnusualFacts(context);
     ExplainFailures(context);
     CheckStorage(context);
     CheckDisks(context);
     CheckLinks(context);
     CheckSlowLinks(context);
-    CheckServers(context);
     CheckRestarts(context);
     CheckLoad(context);
     CheckCluster(context);
+    CheckServers(context);
     AddUnreadMetrics(context);
     AdjustSeverities(context);
+    verdict.is_latency_judged = std::ranges::none_of(context.members, IsStillSampled);
   }
   CheckLoss(context);
   CheckDaemonAccess(context);

@@ -66,8 +66,15 @@ std::optional<Finding> FindOccasionalStalls(const Context& context,
   }
   if (!(commits.slow > kSlowShare * commits.count)) return std::nullopt;
   const double limit = ToSeconds(context.limits().slow_commit);
-  return MakeDiskFinding(DescribeSlowShare(commits, "commits", limit, window->span),
-                         "EtcdBackendCommitSlow");
+  const std::string share = DescribeSlowShare(commits, "commits", limit, window->span);
+  // Unlike an fsync of the WAL, a commit is not part of each write.
+  if (commits.stalls > 0 || HaveClientsSuffered(context, *window))
+    return MakeDiskFinding(share, "EtcdBackendCommitSlow");
+  const bool has_compacted = window->Increase(&MemberMetrics::compact_revision) > 0;
+  return Finding{.cause = Cause::kDiskSlow,
+                 .severity = Severity::kNote,
+                 .found = "had slow commits, but no failed writes and few slow requests: " + share +
+                          (has_compacted ? ". A compaction in that time may explain them" : "")};
 }
 
 // Counts stalls in absolute terms. A busy member has so many fast fsyncs that its stalls stay below
@@ -157,6 +164,10 @@ void CheckDisks(const Context& context) {
     if (!finding) finding = FindRepeatedStalls(observed);
     if (!finding) finding = FindOccasionalStalls(context, observed);
     if (!finding) continue;
+    if (finding->severity == Severity::kNote) {
+      context.Add(observed, *std::move(finding));
+      continue;
+    }
     if (!is_steady && !IsStillSlow(observed)) {
       finding->found = "had disk stalls: " + finding->problems.front() + ", but none in the last " +
                        Span(kStillSlowWindow);

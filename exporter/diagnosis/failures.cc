@@ -276,6 +276,9 @@ Finding ExplainByCalls(const Context& context, const ObservedMember& observed) {
     text += ", and it still claims leadership for the earlier term " +
             std::to_string(status->raft_term);
   }
+  if (observed.member.lag > 0U)
+    text += ", and it is " + std::to_string(*observed.member.lag) +
+            (observed.member.lag == 1U ? " entry behind" : " entries behind");
   text += DescribeSyncTimes(context);
   // If no read succeeds anywhere, a failed one says nothing about this member.
   if (context.verdict.has_quorum != true && context.verdict.voters > 1)
@@ -330,6 +333,10 @@ void AddFailure(const Context& context, const ObservedMember& observed) {
   if (!by_metrics) by_metrics = ExplainBySlowDisk(context, observed);
   Finding finding = by_metrics ? *std::move(by_metrics) : ExplainByCalls(context, observed);
   finding.found = "is unhealthy: " + finding.found;
+  const bool is_unexplained =
+      finding.cause == Cause::kReadFails || finding.cause == Cause::kNoLeader;
+  if (is_unexplained && observed.member.record.metrics_time_out)
+    finding.advice = kLargeResponseAdvice;
   if (finding.cause == Cause::kNoQuorum) {  // one cluster finding covers all members
     observed.member.faults.push_back(std::move(finding.found));
     return;
@@ -372,6 +379,13 @@ void CheckEndpointIdentity(const Context& context, const ObservedMember& observe
   if (!endpoint_view.status.ok() && etcd::IsAnswered(endpoint_view.status)) {
     // A login needs quorum, so a failing member rejects even valid credentials.
     if (observed.member.state == MemberState::kFails) return;
+    if (const etcd::RpcError& error = *endpoint_view.status.error; error.is_login_timeout) {
+      return context.AddFault(observed, {.cause = Cause::kLoginTimeout,
+                                         .severity = Severity::kUnknown,
+                                         .found = "cannot be fully checked: " + error.message,
+                                         .advice = error.remedy,
+                                         .alert = "EtcdCheckDisabled"});
+    }
     context.AddFault(observed, {.cause = Cause::kUserRefused,
                                 .severity = Severity::kUnknown,
                                 .found = "rejects etcd-warden's credentials: " +

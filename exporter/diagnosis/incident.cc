@@ -32,6 +32,7 @@ void AlertMessage::ListFields(RecordFields& fields) {
   fields("evidence", evidence);
   fields("effect", effect);
   fields("first_step", first_step);
+  fields("unusual", unusual, Presence::kAdded);
 }
 
 int AlertCandidate::Rank() const {

@@ -29,6 +29,7 @@ struct AlertMessage {
   std::string evidence;  // the other findings of the incident
   std::string effect;
   std::string first_step;
+  std::vector<std::string> unusual = {};  // see Verdict::ListMostUnusual()
 
   void ListFields(RecordFields& fields);
 };

@@ -16,7 +16,6 @@ using Metrics = etcd::MemberMetrics;
 constexpr const char* kAtRisk = "EtcdMemberAtRisk";
 constexpr double kLargeResponseBytes = 1e6;
 constexpr double kHeapShare = 0.9;
-constexpr Seconds kOomSuspicionWindow{900};
 constexpr double kDistantRoundTripSeconds = 0.03;
 constexpr double kCriticalFailureFactor = 5;
 
@@ -59,23 +58,13 @@ std::optional<Finding> FindExpensiveRequests(const Context& context,
                  .alert = kAtRisk};
 }
 
-etcd::CallMetrics CallsWithin(const Interval& interval, const std::string& method) {
-  const auto calls_of = [&](const Metrics& metrics) {
-    const auto found = metrics.calls.find(method);
-    return found == metrics.calls.end() ? etcd::CallMetrics() : found->second;
-  };
-  const etcd::CallMetrics now = calls_of(interval.now);
-  const etcd::CallMetrics before = calls_of(interval.before);
-  return {now.all - before.all, now.failed - before.failed, now.durations - before.durations};
-}
-
 // Returns the worst finding about any gRPC method. A burst of errors that has ended is only a
 // warning.
 std::optional<Finding> FindGrpcProblem(const Context& context, const Interval& window,
                                        const Interval& recent) {
   std::optional<Finding> found;
   for (const auto& [method, unused] : window.now.calls) {
-    const etcd::CallMetrics calls = CallsWithin(window, method);
+    const etcd::CallMetrics calls = window.Calls(method);
     // Clients with a user name call Authenticate even if authentication is disabled. Clients that
     // wait for a lock or an election routinely cancel their calls.
     const bool fails_by_design =
@@ -95,7 +84,7 @@ std::optional<Finding> FindGrpcProblem(const Context& context, const Interval& w
         return each.failed * 100 >
                kCriticalFailureFactor * context.limits().failed_calls_percent * each.all;
       };
-      if (is_critical(calls) && is_critical(CallsWithin(recent, method))) {
+      if (is_critical(calls) && is_critical(recent.Calls(method))) {
         found->alert = "EtcdGrpcErrorsHigh";
         return found;
       }
@@ -188,7 +177,6 @@ void CheckLeak(const Context& context, const ObservedMember& observed, Cause cau
   context.Add(observed, std::move(finding));
 }
 
-// etcd does not report its host's or container's memory limit, so an OOM kill must be inferred.
 std::optional<Finding> FindLowMemory(const Context& context, const ObservedMember& observed) {
   Finding finding{
       .cause = Cause::kMemoryLow, .advice = FirstStepFor(Cause::kMemoryLow), .alert = kAtRisk};
@@ -199,17 +187,12 @@ std::optional<Finding> FindLowMemory(const Context& context, const ObservedMembe
     finding.advice = "raise GOMEMLIMIT and etcd's memory limit";
     return finding;
   }
-  const bool is_gone = observed.member.state == MemberState::kUnreachable &&
-                       !observed.endpoint_view->is_connected &&
-                       !observed.readings->attempt().was_connected;
-  const std::optional<MemoryGrowth> growth =
-      is_gone ? observed.readings->SteepMemoryGrowth() : observed.readings->growth_before_restart();
-  if (!growth || context.evidence.view.began - growth->at > kOomSuspicionWindow)
-    return std::nullopt;
+  const std::optional<MemoryGrowth>& growth = observed.member.record.growth_before_exit;
+  if (!growth) return std::nullopt;
   // A clean restart after heavy load looks the same, so a member that is back raises no alert.
-  if (!is_gone)
+  if (!observed.IsGone())
     finding = {.cause = finding.cause, .severity = Severity::kNote, .advice = finding.advice};
-  finding.found = "may have been OOM-killed: before it exited, its memory grew from " +
+  finding.found = "may have been OOM-killed: before an exit, its memory grew from " +
                   FormatSize(growth->from_bytes) + " to " + FormatSize(growth->to_bytes);
   return finding;
 }
@@ -255,6 +238,11 @@ void CheckClocks(const Context& context) {
 }
 
 }  // namespace
+
+bool HaveClientsSuffered(const Context& context, const Interval& interval) {
+  return interval.Increase(&Metrics::failed_proposals) > 0 ||
+         HasManySlowRequests(context, interval);
+}
 
 void CheckLoad(const Context& context) {
   bool has_checked_leases = false;

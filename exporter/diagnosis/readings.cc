@@ -40,6 +40,16 @@ void Downsample(std::deque<etcd::MetricsReading>& readings) {
 
 }  // namespace
 
+etcd::CallMetrics Interval::Calls(const std::string& method) const {
+  const auto calls_of = [&](const etcd::MemberMetrics& metrics) {
+    const auto found = metrics.calls.find(method);
+    return found == metrics.calls.end() ? etcd::CallMetrics() : found->second;
+  };
+  const etcd::CallMetrics last = calls_of(now);
+  const etcd::CallMetrics first = calls_of(before);
+  return {last.all - first.all, last.failed - first.failed, last.durations - first.durations};
+}
+
 void Growth::Add(double value, SteadyTime at) {
   const bool continues =
       value >= mark * (1 - kSignificantChange) && at - marked < std::chrono::hours(1);

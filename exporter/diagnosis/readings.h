@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <optional>
+#include <string>
 
 #include "exporter/base/clock.h"
 #include "exporter/etcd/member_metrics.h"
@@ -22,6 +23,7 @@ struct Interval {
   double Rate(double etcd::MemberMetrics::*field) const {
     return Increase(field) / ToSeconds(span);
   }
+  etcd::CallMetrics Calls(const std::string& method) const;
 };
 
 // Tracks the sustained growth of a gauge, to detect leaks. Tracking starts over when the value

@@ -1,5 +1,5 @@
-// Checks the processes behind the endpoints: restarts, certificate expiry, and servers that share a
-// member ID.
+// Checks the processes behind the endpoints: restarts, outages, certificate expiry, and servers
+// that share a member ID.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -15,24 +15,28 @@
 namespace warden::diagnosis {
 namespace {
 
-void CheckRestarts(const Context& context, const ObservedMember& observed) {
-  if (observed.readings == nullptr || observed.is_foreign) return;
-  const SteadyTime now = context.evidence.view.began;
-  const std::deque<SteadyTime>& restarts = observed.readings->restarts();
-  SteadyTime from = now - kElectionWindow;
-  const auto& maintained = context.evidence.history->last_maintenance;
-  if (const auto planned = maintained.find(observed.member.id); planned != maintained.end()) {
-    // The reading that shows a planned restart can come after the end of the window.
-    constexpr Seconds kReadingDelay{60};
-    from = std::max(from, planned->second + kReadingDelay);
+void CheckStability(const Context& context, const ObservedMember& observed) {
+  const MemberRecord& record = observed.member.record;
+  const auto is_frequent = [&](const std::vector<SteadyTime>& times, std::ptrdiff_t explained) {
+    return std::ssize(times) - explained >= context.limits().restarts &&
+           context.evidence.view.began - times.back() <= kWindow;
+  };
+  const std::string within = " times within " + Span(kElectionWindow);
+  if (is_frequent(record.restarts, 0)) {
+    context.Add(observed,
+                {.cause = Cause::kRestarts,
+                 .found = "has restarted " + std::to_string(record.restarts.size()) + within,
+                 .advice = FirstStepFor(Cause::kRestarts),
+                 .alert = "EtcdMemberRestarting"});
+  } else if (is_frequent(record.outages, std::ssize(record.restarts)) &&
+             !context.verdict.Has(Cause::kElections)) {
+    // The finding about elections names this member, and its alert has no delay.
+    context.Add(observed,
+                {.cause = Cause::kFlapping,
+                 .found = "has dropped out " + std::to_string(record.outages.size()) + within,
+                 .advice = FirstStepFor(Cause::kFlapping),
+                 .alert = "EtcdMemberAtRisk"});
   }
-  const auto count = std::ranges::count_if(restarts, [&](SteadyTime at) { return at > from; });
-  if (count < context.limits().restarts || now - restarts.back() > kWindow) return;
-  context.Add(observed, {.cause = Cause::kRestarts,
-                         .found = "has restarted " + std::to_string(count) + " times within " +
-                                  Span(kElectionWindow),
-                         .advice = FirstStepFor(Cause::kRestarts),
-                         .alert = "EtcdMemberRestarting"});
 }
 
 std::string NameInOwnList(const etcd::EndpointView& endpoint) {
@@ -109,7 +113,7 @@ std::optional<Finding> JudgeExpiry(const std::string& whose, const Validity& val
 
 void CheckServers(const Context& context) {
   for (const ObservedMember& observed : context.members) {
-    CheckRestarts(context, observed);
+    CheckStability(context, observed);
     CheckDuplicates(context, observed);
   }
 }

@@ -62,6 +62,7 @@ void SharedReadings::ListFields(RecordFields& fields) {
   fields("peer_certificates", ById(trends.peer_certificates), Presence::kAdded);
   fields("down_since", ById(trends.down_since), Presence::kAdded);
   fields("last_maintenance", ById(trends.last_maintenance), Presence::kAdded);
+  fields("records", ById(trends.records), Presence::kAdded);
   fields("revision_gaps", trends.revision_gaps, Presence::kAdded);
   fields("working_since", trends.working_since);
   fields("silent_since", trends.silent_since, Presence::kAdded);

@@ -36,6 +36,13 @@ double CountLostMessages(const Context& context, const ObservedMember& from,
   return interval->now.Peer(id).send_failures - interval->before.Peer(id).send_failures;
 }
 
+// etcd's probes can include the connection set-up. A read uses the established peer connections, so
+// it shows what clients feel.
+bool HadSlowRead(const Context& context, const ObservedMember& observed) {
+  const std::optional<SteadyTime>& at = observed.member.record.slow_read;
+  return at && context.evidence.view.began - *at <= kWindow;
+}
+
 // Uses a five-minute window, like the alerts on etcd's own metrics.
 std::optional<Finding> CheckLinkQuality(const Context& context, const ObservedMember& observed,
                                         const ObservedMember& other) {
@@ -48,8 +55,10 @@ std::optional<Finding> CheckLinkQuality(const Context& context, const ObservedMe
   const SteadyTime window_start = observed.readings->last()->finished - window->span;
   const double lost = CountLostMessages(context, observed, other, window_start);
   const std::string name = other.member.Label();
-  Finding finding{
-      .cause = Cause::kLinkSlow, .advice = FirstStepFor(Cause::kLinkSlow), .peer = name};
+  Finding finding{.cause = Cause::kLinkSlow,
+                  .severity = Severity::kWarning,
+                  .advice = FirstStepFor(Cause::kLinkSlow),
+                  .peer = name};
   // A restart of the other member explains lost messages.
   if (lost / ToSeconds(window->span) > kSendFailuresPerSecond &&
       WasRunning(other, observed.readings->attempt().time - window->span)) {
@@ -60,6 +69,11 @@ std::optional<Finding> CheckLinkQuality(const Context& context, const ObservedMe
     finding.found = "has slow round trips to " + name + ": " + FormatLatency(trips.Mean()) +
                     " on average in " + Span(window->span);
     finding.alert = "EtcdPeerRoundTripSlow";
+    if (!HadSlowRead(context, observed) && !HadSlowRead(context, other)) {
+      finding.found += ", but reads through both are fast, so only new connections may be slow";
+      finding.severity = Severity::kNote;
+      finding.alert.clear();
+    }
   } else {
     return std::nullopt;
   }
@@ -128,11 +142,14 @@ void CheckSlowLinks(const Context& context) {
   for (const SlowLink& link : links)
     names.push_back((link.from == &*culprit ? link.to : link.from)->member.Label());
   std::sort(names.begin(), names.end(), ComesBefore);
-  const SlowLink& example = links.front();
+  const SlowLink& example = *std::ranges::max_element(
+      links, {}, [](const SlowLink& link) { return link.finding.severity; });
   context.Add(*culprit, {.cause = Cause::kLinkSlow,
-                         .found = "is common to all slow links, to " + Join(names, " and ") + ": " +
+                         .severity = example.finding.severity,
+                         .found = "responds slowly to " + Join(names, " and ") +
+                                  ", because of its CPU or its network: " +
                                   example.from->member.Label() + " " + example.finding.found,
-                         .advice = "check the member's network and CPU. If high latency is "
+                         .advice = "check the member's CPU and network. If high latency is "
                                    "expected, raise `limits.slow_round_trip`",
                          .alert = example.finding.alert,
                          .peer = Join(names, ",")});

@@ -179,8 +179,11 @@ void Trends::Add(const Verdict& verdict, const etcd::ClusterView& view) {
          (elections.size() > kEventsMax || view.began - elections.front().at > kHistorySpan)) {
     elections.pop_front();
   }
+  records.clear();
   for (const MemberVerdict& member : verdict.members) {
-    if (member.listed) AddSample(timeline.samples[member.id], member, now);
+    if (!member.listed) continue;
+    AddSample(timeline.samples[member.id], member, now);
+    records[member.id] = member.record;
   }
   for (auto& [id, samples] : timeline.samples) {
     while (!samples.empty() && IsOutdated(samples.front().time, now)) samples.pop_front();

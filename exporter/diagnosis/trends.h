@@ -53,6 +53,7 @@ struct Trends {
   // By member ID: when its unplanned outage started, and when it was last seen in maintenance.
   std::map<std::uint64_t, WallTime> down_since;
   std::map<std::uint64_t, SteadyTime> last_maintenance;
+  std::map<std::uint64_t, MemberRecord> records;  // by member ID
   RevisionGaps revision_gaps;
   Timeline timeline;
   IncidentLog incidents;

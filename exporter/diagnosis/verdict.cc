@@ -87,6 +87,18 @@ bool Verdict::IsHealthy() const {
          !Has(Cause::kDataUnknown);
 }
 
+std::vector<std::string> Verdict::ListMostUnusual(std::uint64_t member_id) const {
+  constexpr std::size_t kFactsMax = 3;
+  std::vector<std::string> texts;
+  for (const bool is_first : {true, false}) {
+    for (const UnusualFact& fact : unusual) {
+      if ((fact.member_id == member_id) == is_first && texts.size() < kFactsMax)
+        texts.push_back(fact.text);
+    }
+  }
+  return texts;
+}
+
 bool Verdict::Has(Cause cause) const {
   return std::ranges::find(findings, cause, &Finding::cause) != findings.end();
 }

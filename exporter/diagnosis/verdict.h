@@ -12,6 +12,7 @@
 #include "exporter/base/finding.h"
 #include "exporter/base/validity.h"
 #include "exporter/diagnosis/cause_table.h"
+#include "exporter/diagnosis/member_record.h"
 #include "exporter/etcd/member_metrics.h"
 #include "exporter/etcd/quota.h"
 #include "exporter/etcd/view.h"
@@ -65,6 +66,7 @@ struct MemberVerdict {
   // while an existing connection lasts.
   Cause blind_spot = Cause::kNone;
   bool is_seen_running = false;  // despite the blind spot, such as by a peer
+  MemberRecord record = {};
 
   // A member can work without being healthy: under a NOSPACE alarm, it serves reads but no writes.
   bool works() const { return state == MemberState::kWorks; }
@@ -75,6 +77,9 @@ struct MemberVerdict {
   MemberKey key() const { return {id, endpoint}; }
   std::string Label() const;  // for display only: the name, or else the endpoint or the ID
 };
+
+inline constexpr const char* kLatencyNotJudged =
+    "latency has not been judged yet, because the daemon needs four minutes of samples";
 
 struct Verdict {
   std::optional<std::uint64_t> cluster_id;
@@ -94,6 +99,12 @@ struct Verdict {
   Findings findings;            // the worst first
   Findings unchecked;           // the sources of evidence that a command could not use
   bool needs_readings = false;  // reading the metrics again could confirm a suspected problem
+  std::vector<UnusualFact> unusual = {};  // the most unusual first
+  // False while there are too few samples to find slow links, slow requests and occasional stalls.
+  bool is_latency_judged = true;
+
+  // The texts of up to three unusual facts, starting with those about the given member.
+  std::vector<std::string> ListMostUnusual(std::uint64_t member_id = 0) const;
 
   // How many more voting members can fail without losing quorum; negative if too few are working.
   // Partitions count: three working members tolerate one failure, but none if m1 cannot reach m2,

@@ -63,6 +63,7 @@ void ListPart(RecordFields& fields, etcd::RpcError& error) {
   if (fields.from() != nullptr) error = {.code = status.code(), .message = status.cause()};
   fields("reason", Named{error.reason, etcd::ReasonName, etcd::Reason::kOther});
   fields("detail", error.detail);
+  fields("is_login_timeout", error.is_login_timeout, Presence::kAdded);
   if (error.reason != etcd::Reason::kTls) return;
   fields("tls_fault", Named{error.tls_fault, etcd::TlsFaultName, etcd::TlsFault::kOther},
          Presence::kAdded);

@@ -22,7 +22,7 @@ std::string AdviceOn(const etcd::RpcError& error) {
   const bool has_tls_fault =
       error.reason == etcd::Reason::kTls && error.tls_fault != etcd::TlsFault::kOther;
   if (has_tls_fault) return "see \"certificates\" below";
-  if (etcd::IsRefusal(error)) return "see \"users\" below";
+  if (etcd::IsRefusal(error) && !error.is_login_timeout) return "see \"users\" below";
   return error.remedy.empty() ? "check the etcd log" : error.remedy;
 }
 
@@ -250,7 +250,8 @@ Findings CheckRights(const ClusterFacts& facts, const std::optional<Status>& sna
   Finding users{.subject = "users", .blocks_installation = true};
   const bool is_refused =
       std::ranges::any_of(facts.view.endpoints, [](const EndpointView& endpoint) {
-        return endpoint.status.error && etcd::IsRefusal(*endpoint.status.error);
+        const auto& error = endpoint.status.error;
+        return error && etcd::IsRefusal(*error) && !error->is_login_timeout;
       });
   const bool may_not_take = snapshot && snapshot->code() == Code::kPermissionDenied;
   const bool asks = facts.view.auth_enabled.value_or(is_refused || may_not_take);

@@ -60,7 +60,8 @@ Status EndAuthenticate(Connections& connections, TokenCache& tokens, Connection&
   // etcd uses the same code for a wrong password and for other invalid requests.
   const auto at = answer.error().cause().find("authentication failed");  // adapter: etcd's own text
   const bool is_rejected = at != std::string::npos;
-  tokens.Failed(is_rejected ? answer.error() : Status());
+  tokens.Failed(is_rejected ? answer.error() : Status(),
+                answer.error().code() == Code::kDeadlineExceeded);
   return answer.error().WithContext(what);
 }
 

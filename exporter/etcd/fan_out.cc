@@ -76,6 +76,16 @@ void CloseEndpoint(EndpointView& endpoint, const Closing& closing, bool early) {
   if (!list || !list->ok()) endpoint.list_sender.reset();
 }
 
+// The first call has no token, so etcd's refusal says nothing about the credentials.
+void BlameUnansweredLogin(std::optional<RpcError>& error) {
+  if (!error || error->reason != Reason::kUnauthenticated) return;
+  error->is_login_timeout = true;
+  error->message = "etcd-warden's login timed out";
+  error->remedy =
+      "check etcd's CPU, which clients that log in for every request can exhaust, or increase the "
+      "command or scrape timeout";
+}
+
 std::vector<Seen> LastSeen(const ConnectionList& members) {
   std::vector<Seen> seen;
   for (const auto& member : members) seen.push_back(member->seen);
@@ -447,6 +457,8 @@ void FanOut::Close() {
     if (!members_[i]->is_open() && !cancelled_)
       endpoint.status = Failure<MemberStatus>(members_[i]->LookupError(), started_, now);
     CloseEndpoint(endpoint, closing, seen_[i] != Seen::kNoVoter);
+    if (endpoint.knows_user && connections_->tokens().IsLoginUnanswered())
+      BlameUnansweredLogin(endpoint.status.error);
     if (reading_[i] && !endpoint.read) {
       const SteadyTime sent = seen_[i] == Seen::kNoVoter ? endpoint.status.finished : started_;
       endpoint.read = Failure<ReadProof>(closing.missing, sent, now);

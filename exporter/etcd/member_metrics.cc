@@ -37,6 +37,7 @@ constexpr auto kScalars = std::to_array<Scalar>({
     {"etcd_debugging_lease_granted_total", &MemberMetrics::leases_granted},
     {"etcd_debugging_lease_revoked_total", &MemberMetrics::leases_revoked},
     {"etcd_disk_defrag_inflight", &MemberMetrics::defragmenting, false},
+    {"process_cpu_seconds_total", &MemberMetrics::cpu_seconds, false},
     {"process_resident_memory_bytes", &MemberMetrics::resident_bytes},
     {"go_memstats_heap_inuse_bytes", &MemberMetrics::heap_bytes},
     {"go_gc_gomemlimit_bytes", &MemberMetrics::heap_limit_bytes, false},
@@ -219,7 +220,7 @@ void CallMetrics::ListFields(RecordFields& fields) {
 }
 
 void MemberMetrics::ListFields(RecordFields& fields) {
-  for (const Scalar& scalar : kScalars) fields(scalar.name, this->*scalar.field);
+  for (const Scalar& scalar : kScalars) fields(scalar.name, this->*scalar.field, Presence::kAdded);
   fields("member_id", member_id);
   fields("receiving_snapshots", receiving_snapshots);
   fields("syncs", syncs);

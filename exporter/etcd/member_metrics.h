@@ -76,6 +76,7 @@ struct MemberMetrics {
   double leases_revoked = kAbsent;
   double defragmenting = kAbsent;
   double receiving_snapshots = 0;
+  double cpu_seconds = kAbsent;
   double resident_bytes = kAbsent;
   double heap_bytes = kAbsent;
   double heap_limit_bytes = kAbsent;  // GOMEMLIMIT, from etcd 3.6 on

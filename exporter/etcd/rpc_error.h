@@ -46,6 +46,8 @@ struct RpcError {
   TlsFault tls_fault = TlsFault::kOther;  // with Reason::kTls
   std::string remedy;                     // what to do; empty: nothing is known to help
   std::string detail;                     // the text of libgrpc, for the log; empty: `message`
+  // The call was refused only because the login that it needs has timed out.
+  bool is_login_timeout = false;
 };
 // Whether the time ran out, before or after the connection was made.
 bool SaysNoAnswer(const RpcError& error);

@@ -86,8 +86,14 @@ Status TokenCache::rejection() const {
   return rejection_;
 }
 
-void TokenCache::Failed(Status rejection) {
+bool TokenCache::IsLoginUnanswered() const {
   MutexLock lock(mutex_);
+  return rejection_.ok() && (authenticating_ || (not_before_ && has_timed_out_));
+}
+
+void TokenCache::Failed(Status rejection, bool has_timed_out) {
+  MutexLock lock(mutex_);
+  has_timed_out_ = has_timed_out;
   rejection_ = std::move(rejection);
   authenticating_ = false;
   not_before_ = clock_.Steady() + kPauseAfterFailure;

@@ -57,7 +57,7 @@ class TokenCache {
   void Sent() const;
   void Stored(std::string token) WARDEN_EXCLUDES(mutex_);
   // `rejection` is set if etcd has rejected the user name or the password.
-  void Failed(Status rejection = {}) WARDEN_EXCLUDES(mutex_);
+  void Failed(Status rejection = {}, bool has_timed_out = false) WARDEN_EXCLUDES(mutex_);
   // In place of the last two: etcd says that it asks for no user, and calls go without a token.
   void NotNeeded() WARDEN_EXCLUDES(mutex_);
 
@@ -68,6 +68,8 @@ class TokenCache {
 
   // An error if etcd rejected the credentials in the last attempt.
   Status rejection() const WARDEN_EXCLUDES(mutex_);
+  // Whether the last attempt timed out or is still running, and none before it was rejected.
+  bool IsLoginUnanswered() const WARDEN_EXCLUDES(mutex_);
 
   // Set unless there are no credentials.
   const std::optional<config::AuthConfig>& auth() const { return auth_; }
@@ -82,6 +84,7 @@ class TokenCache {
   CondVar attempt_ended_;
   Token token_ WARDEN_GUARDED_BY(mutex_);
   bool authenticating_ WARDEN_GUARDED_BY(mutex_) = false;
+  bool has_timed_out_ WARDEN_GUARDED_BY(mutex_) = false;  // of the failure that set not_before_
   std::optional<SteadyTime> not_before_ WARDEN_GUARDED_BY(mutex_);
   Status rejection_ WARDEN_GUARDED_BY(mutex_);
 };

@@ -34,6 +34,8 @@ Member ToMember(const diagnosis::MemberVerdict& verdict) {
 
 void AddVerdict(Cluster& cluster, const diagnosis::Verdict& verdict) {
   cluster.findings = verdict.findings;
+  cluster.unusual = verdict.ListMostUnusual();
+  cluster.is_latency_judged = verdict.is_latency_judged;
   for (Finding& finding : cluster.findings) finding.subject = kEtcd;
   diagnosis::Escalate(cluster.findings, cluster.incidents);
   for (const diagnosis::MemberVerdict& member : verdict.members)

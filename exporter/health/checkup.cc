@@ -237,6 +237,11 @@ diagnosis::Verdict Checkup::Finish(const etcd::ClusterView& view) {
   diagnosis::Verdict verdict = diagnosis::Diagnose(evidence);
   verdict.unchecked = std::move(unchecked);
   trends.SetStartTimes(verdict.findings);
+  if (daemon.ok() && !verdict.is_latency_judged) {
+    verdict.unchecked.push_back({.severity = Severity::kNotChecked,
+                                 .subject = "latency",
+                                 .found = diagnosis::kLatencyNotJudged});
+  }
   if (daemon.ok()) {
     // Show each finding with the severity of the alert that the daemon raises for it.
     trends.incidents.Add(verdict, view.started);

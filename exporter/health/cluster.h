@@ -106,6 +106,8 @@ struct Cluster {
   std::optional<archive::RecentChanges> changes = {};  // only a daemon with an archive has them
   std::optional<etcd::MaintenanceWindow> maintenance = {};
   std::optional<Recoverability> recovery = {};
+  std::vector<std::string> unusual = {};  // the most unusual facts about the members
+  bool is_latency_judged = true;
 
   // Whether something is wrong with it that belongs to the subject.
   bool NeedsAttention(std::string_view subject) const;

@@ -165,6 +165,7 @@ Json ToJson(const Cluster& cluster) {
   Json json{{"name", cluster.name},
             {"state", StateName(cluster.state)},
             {"findings", ListOf(cluster.findings)},
+            {"unusual", cluster.unusual},
             {"cluster_id", cluster.id ? Json(FormatId(*cluster.id)) : Json(nullptr)},
             {"voters", cluster.listed ? Json(cluster.voters) : Json(nullptr)},
             {"voters_reachable", cluster.listed ? Json(cluster.voters_reachable) : Json(nullptr)},

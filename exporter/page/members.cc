@@ -89,6 +89,15 @@ ListRow MemberRow(const Member& member, const Cluster& cluster, WallTime now) {
   return row;
 }
 
+Html DescribeEvidence(const Cluster& cluster) {
+  Html html;
+  for (const std::string& fact : cluster.unusual)
+    html += Tag("p", Mark("note", "unusual") + " " + fact);
+  if (!cluster.is_latency_judged)
+    html += Tag("p", Mark("unknown", "not checked") + " " + diagnosis::kLatencyNotJudged);
+  return html;
+}
+
 }  // namespace
 
 Html MembersPart(const Cluster& cluster, WallTime now) {
@@ -98,7 +107,8 @@ Html MembersPart(const Cluster& cluster, WallTime now) {
   for (const Member& member : cluster.members) rows.push_back(MemberRow(member, cluster, now));
   return Panel(Tag("h3", "Members"),
                ExpandableList("members", cluster,
-                              {{"Member"}, {"State"}, {"Version", true}, {"Lag", true}}, rows));
+                              {{"Member"}, {"State"}, {"Version", true}, {"Lag", true}}, rows) +
+                   DescribeEvidence(cluster));
 }
 
 }  // namespace warden::page

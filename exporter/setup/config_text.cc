@@ -99,7 +99,9 @@ std::string FormatFullConfig(const config::ClusterConfig& cluster, const BackupC
       "      drill: {every: 24h}         # test a restore with a real etcd\n";
   if (!backups.remote.empty()) text += FormatDestination(backups);
   if (backups.files) text += FormatFilesSection(*backups.files);
-  text += "scrape:\n  message_labels: false           # keep long messages out of metric labels\n";
+  text +=
+      "scrape:\n  message_labels: false           # omit the text labels of the older incident "
+      "metrics\n";
   return text + "webhook:\n" + FormatYamlSetting(2, "bearer_token_file", kTokenName);
 }
 

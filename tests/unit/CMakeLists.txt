@@ -90,7 +90,7 @@ warden_test(diagnosis_test
   SOURCES diagnosis/alert_table_test.cc diagnosis/causes_test.cc diagnosis/incident_log_test.cc
           diagnosis/rolling_restart_test.cc diagnosis/roster_test.cc diagnosis/slow_disk_test.cc
           diagnosis/states_test.cc diagnosis/trends_test.cc diagnosis/impact_test.cc diagnosis/replay_test.cc
-          diagnosis/revision_gaps_test.cc diagnosis/visibility_test.cc
+          diagnosis/member_record_test.cc diagnosis/revision_gaps_test.cc diagnosis/visibility_test.cc
   DEPENDS warden_diagnosis yaml-cpp::yaml-cpp PkgConfig::ZSTD)
 
 warden_test(heavy_job_test

@@ -107,6 +107,10 @@ Json MemberVerdictToJson(const diagnosis::MemberVerdict& member, const diagnosis
   json["healthy"] = member.is_healthy();
   json["state"] = diagnosis::StateName(member.state);
   json["faults"] = member.faults;
+  Json& unusual = json["unusual"] = Json::array();
+  for (const diagnosis::UnusualFact& fact : verdict.unusual) {
+    if (fact.member_id == member.id) unusual.push_back(fact.text);
+  }
   Json& findings = json["findings"] = Json::array();
   for (const Finding& finding : verdict.findings) {
     if (!finding.member.empty() && finding.key() != member.key()) continue;
@@ -152,6 +156,8 @@ void PrintFindings(Console& console, const diagnosis::Verdict& verdict) {
     console.out << diagnosis::LevelName(finding.severity) << ": "
                 << FormatFindingLine(console, finding) << "\n";
   }
+  for (const std::string& fact : verdict.ListMostUnusual())
+    console.out << "unusual: " << fact << "\n";
 }
 
 struct StatusFlags {

@@ -147,6 +147,7 @@ std::string FormatClusterScreen(const health::Cluster& cluster, const diagnosis:
     text += WithAdvice(std::string(diagnosis::LevelName(finding.severity)), finding.found + began,
                        finding, console);
   }
+  for (const std::string& fact : cluster.unusual) text += Paragraph("unusual", fact, console);
   Table table{.header = {"MEMBER", "ENDPOINT", "ROLE", "VERSION", "DB SIZE", "IN USE", "OF QUOTA",
                          "APPLIED", "STATE"},
               .rows = {},

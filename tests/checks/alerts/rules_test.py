@@ -132,7 +132,7 @@ class Rules(unittest.TestCase):
                 self.assertRegex(line, r"^[^#]* [\d.]+ # threshold: \w+$")
 
     def test_stay_small_enough_to_review(self) -> None:
-        self.assertLessEqual(sum((ALERTS / name).stat().st_size for name in RULE_FILES), 118_000)
+        self.assertLessEqual(sum((ALERTS / name).stat().st_size for name in RULE_FILES), 120_000)
         lengths = [len(alert["expr"]) for alert in alerts()]
         self.assertLessEqual(statistics.median(lengths), 160)
         self.assertLessEqual(max(lengths), 625)

@@ -34,6 +34,12 @@ TEST(SplitIntoLabels, AnyTextFitsTheLimitWithItsCommandsIntact) {
   }
 }
 
+TEST(JoinIntoLabel, LeavesOutWholeFactsThatDoNotFit) {
+  const std::string fact(90, 'a');
+  EXPECT_EQ(JoinIntoLabel({fact, fact, fact}), fact + "; " + fact);
+  EXPECT_EQ(JoinIntoLabel({std::string(300, 'a'), "b"}), "b");
+}
+
 TEST(ProblemTextCache, AnErrorThatAlwaysDiffersMakesFewSeriesAndStaysRecent) {
   ProblemTextCache cache;
   std::set<std::string> series;

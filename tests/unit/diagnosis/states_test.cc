@@ -152,6 +152,12 @@ TEST_F(States, AServerThatRefusesTheUserIsNotUnreachable) {
   EXPECT_FALSE(Now().Has(Cause::kUserRefused)) << "the login fails because the member does";
 }
 
+TEST_F(States, ALoginThatTimesOutIsNoRejection) {
+  FailStatus(view_.endpoints[0], Reason::kUnauthenticated);
+  view_.endpoints[0].status.error->is_login_timeout = true;
+  EXPECT_EQ(Of("m1"), "unknown: login_timeout");
+}
+
 TEST_F(States, AMemberThatNeverStartedIsAVoterThatDoesNotWork) {
   etcd::MemberList list = MakeList(4);
   list[3].name.clear();

@@ -280,7 +280,10 @@ TEST_F(Authentication, IsNoCureForMissingRightsOfTheConfiguredUser) {
 TEST_F(Authentication, ThatHangsEndsWithTheDeadline) {
   for (FakeEtcd& member : members_) member.Hang(Rpc::kAuthenticate);
   const ClusterView view = ObserveOnce(Options("secret"), Within(kRoomy));
-  for (const EndpointView& endpoint : view.endpoints) EXPECT_FALSE(endpoint.status.ok());
+  for (const EndpointView& endpoint : view.endpoints) {
+    ASSERT_FALSE(endpoint.status.ok());
+    EXPECT_TRUE(endpoint.status.error->is_login_timeout);
+  }
   EXPECT_EQ(Count(Rpc::kAuthenticate), 1);
 }
 

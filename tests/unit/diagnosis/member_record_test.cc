@@ -1,0 +1,209 @@
+// Tests the record of what is unusual about a member, and the notifications that quote it.
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "exporter/base/text.h"
+#include "tests/unit/diagnosis/pager.h"
+#include "tests/unit/support/has_parts.h"
+#include "tests/unit/support/incident.h"
+
+namespace warden::diagnosis {
+namespace {
+
+using testing::HasParts;
+using testing::kMemberIds;
+using Texts = std::vector<std::string>;
+
+constexpr Seconds kScrape{15};
+constexpr Seconds kMinute{60};
+
+class Records : public ::testing::Test, public testing::Incident {
+ protected:
+  Records() { Pass(5 * kMinute); }
+
+  // Like Pass(), but also evaluates the alerts.
+  void Run(
+      Seconds span, const std::function<void()>& change = [] {}) {
+    for (; span > Seconds(0); span -= kScrape) {
+      Pass(kScrape, change);
+      pager_.Evaluate(history.incidents, view.started);
+    }
+  }
+  const std::vector<testing::Pager::Notification>& sent() const { return pager_.sent(); }
+  std::string ListSent() const { return pager_.ListSent(); }
+
+  Finding Find(Cause cause) const {
+    const auto found = std::ranges::find(verdict.findings, cause, &Finding::cause);
+    return found == verdict.findings.end() ? Finding() : *found;
+  }
+  void ProbeM3(double seconds) {
+    for (std::size_t from = 0; from < pages.size(); ++from) {
+      for (auto& [id, peer] : pages.at(from).peers) {
+        const double trip = from == 2 || id == kMemberIds[3] ? seconds : 0.001;
+        etcd::Durations& trips = peer.round_trips;
+        trips = {trips.count + 1, trips.seconds + trip, trips.slow + (trip > 0.15 ? 1 : 0)};
+      }
+    }
+  }
+  void StartTerm(std::uint64_t term) {
+    for (etcd::EndpointView& each : view.endpoints) each.status.value->raft_term = term;
+  }
+  void RestartM3() {
+    StartAll();
+    pages[2] = testing::MakeMetrics(3);
+    pages[2].started = ToUnixSeconds(view.started);
+  }
+
+ private:
+  testing::Pager pager_;
+};
+
+TEST_F(Records, NothingIsUnusualInAHealthyCluster) {
+  Pass(60 * kMinute, [&] { ProbeM3(0.001); });
+  EXPECT_EQ(verdict.ListMostUnusual(), Texts());
+}
+
+TEST_F(Records, LatencyIsJudgedOnlyAfterFourMinutesOfSamples) {
+  EXPECT_TRUE(verdict.is_latency_judged);
+  history = {};
+  Pass(3 * kMinute);
+  EXPECT_FALSE(verdict.is_latency_judged);
+  Pass(2 * kMinute);
+  EXPECT_TRUE(verdict.is_latency_judged);
+}
+
+TEST_F(Records, ALoginStormIsShownWithoutAFinding) {
+  pages[1].cpu_seconds = 0;
+  Pass(kMinute, [&] {
+    pages[1].calls["Authenticate"].all += 180;
+    pages[1].cpu_seconds += 14;
+  });
+  EXPECT_TRUE(verdict.findings.empty());
+  ASSERT_FALSE(verdict.unusual.empty());
+  EXPECT_EQ(verdict.ListMostUnusual().at(0), "m2 serves 12 Authenticate calls/s (peers 0)");
+}
+
+TEST_F(Records, ALevelThatAllMembersShareIsComparedWithThePast) {
+  sync_seconds = {0.08, 0.08, 0.08};
+  Pass(20 * kMinute);
+  ASSERT_EQ(verdict.unusual.size(), 1U);
+  EXPECT_TRUE(HasParts(verdict.unusual[0].text, {"80 ms for a WAL fsync", "usually 2 ms"}));
+  Pass(60 * kMinute);
+  EXPECT_EQ(verdict.ListMostUnusual(), Texts()) << "it has become the usual level";
+}
+
+TEST_F(Records, TheFactsOutlastTheMember) {
+  pages[2].resident_bytes = 900e6;
+  Pass(10 * kMinute);
+  Stop(2);
+  Run(3 * kMinute);
+  ASSERT_EQ(ListSent(), "EtcdMemberUnreachable warning");
+  EXPECT_EQ(sent()[0].alert.message.unusual,
+            Texts{"m3 uses 900 MB of memory when last measured (peers 100 MB)"});
+}
+
+TEST_F(Records, APageWithoutACauseStatesTheLagAndTheRoundTrips) {
+  Pass(kMinute, [&] { ProbeM3(0.8); });
+  testing::FailRead(view.endpoints[2]);
+  view.endpoints[2].status.value->raft_applied_index -= 2063;
+  Run(kMinute, [&] { ProbeM3(0.8); });
+  ASSERT_EQ(ListSent(), "EtcdMemberNotWorking critical");
+  const AlertCandidate& alert = sent()[0].alert;
+  EXPECT_EQ(alert.likely_cause, Cause::kReadFails);
+  EXPECT_TRUE(HasParts(alert.message.summary, {"2063 entries behind"}));
+  EXPECT_TRUE(HasParts(Join(alert.message.unusual, "; "),
+                       {"m3 is 2100 entries behind", "m3 has peer round trips of 800 ms"}));
+}
+
+TEST_F(Records, MetricsThatBeginToTimeOutSuggestTheMtu) {
+  testing::FailRead(view.endpoints[2]);
+  view.began += kScrape;
+  const std::string& url = view.endpoints[2].endpoint.url;
+  history.readings[url].Add({.finished = view.began,
+                             .url = url + "/metrics",
+                             .metrics = Status(Code::kDeadlineExceeded, "timed out"),
+                             .is_at_client_port = true,
+                             .was_connected = true});
+  verdict = DiagnoseNow();
+  EXPECT_TRUE(HasParts(Find(Cause::kReadFails).advice.Format(), {"MTU"}));
+  EXPECT_FALSE(HasParts(Find(Cause::kMetricsUnreadable).advice.Format(), {"member_metrics"}));
+}
+
+TEST_F(Records, ElectionsNameTheFlappingMemberAndNotTheLeader) {
+  for (std::uint64_t term = 100; term < 106; ++term) {
+    Stop(2);
+    Run(kScrape);
+    StartAll();
+    StartTerm(term);
+    Run(kScrape);
+  }
+  ASSERT_EQ(ListSent(), "EtcdFrequentLeaderChanges warning");
+  const AlertMessage& message = sent()[0].alert.message;
+  EXPECT_TRUE(HasParts(message.summary, {"m3 dropped out"}));
+  EXPECT_TRUE(HasParts(message.first_step, {"m3", "--pre-vote"}));
+  EXPECT_FALSE(HasParts(message.summary + message.first_step, {"m1"}));
+}
+
+TEST_F(Records, AFlappingMemberIsReportedWithoutElections) {
+  for (int round = 0; round < 20; ++round) {
+    Stop(2);
+    Run(kScrape);
+    StartAll();
+    Run(kScrape);
+  }
+  ASSERT_EQ(ListSent(), "EtcdMemberAtRisk warning");
+  EXPECT_EQ(sent()[0].alert.member, "m3");
+  EXPECT_EQ(sent()[0].alert.cause, "flapping");
+  Run(6 * kMinute);
+  EXPECT_TRUE(verdict.findings.empty());
+}
+
+TEST_F(Records, ACrashLoopKeepsTheOomSuspicionAndLeadsWithIt) {
+  Run(kMinute, [&] { pages[2].resident_bytes += 200e6; });
+  for (int round = 0; round < 30; ++round) {
+    Stop(2);
+    Run(kScrape);
+    EXPECT_TRUE(verdict.Has(Cause::kMemoryLow)) << round;
+    RestartM3();
+    Run(2 * kScrape);
+  }
+  ASSERT_FALSE(sent().empty());
+  for (const auto& [alert, at] : sent()) {
+    EXPECT_TRUE(HasParts(alert.message.summary, {"m3", "OOM"}));
+    EXPECT_TRUE(HasParts(alert.message.first_step, {"Out of memory"}));
+  }
+  Run(16 * kMinute);
+  EXPECT_FALSE(verdict.Has(Cause::kMemoryLow));
+}
+
+TEST_F(Records, SlowCommitsAreANoteUntilClientsFeelThem) {
+  const auto compact = [&] {
+    pages[0].commits.slow += 1;
+    pages[0].compact_revision += 1;
+  };
+  Run(20 * kMinute, compact);
+  EXPECT_EQ(Find(Cause::kDiskSlow).severity, Severity::kNote);
+  EXPECT_TRUE(HasParts(Find(Cause::kDiskSlow).found, {"compaction"}));
+  EXPECT_EQ(ListSent(), "");
+  Run(20 * kMinute, [&] {
+    compact();
+    pages[0].slow_requests += 5;
+  });
+  EXPECT_EQ(ListSent(), "EtcdBackendCommitSlow warning");
+}
+
+TEST_F(Records, SlowProbesAreANoteUntilReadsAreSlowToo) {
+  Run(20 * kMinute, [&] { ProbeM3(0.5); });
+  EXPECT_EQ(Find(Cause::kLinkSlow).severity, Severity::kNote);
+  EXPECT_EQ(ListSent(), "");
+  view.endpoints[2].read->duration = Milliseconds(500);
+  Run(11 * kMinute, [&] { ProbeM3(0.5); });
+  ASSERT_EQ(ListSent(), "EtcdPeerRoundTripSlow warning");
+  EXPECT_TRUE(HasParts(sent()[0].alert.message.summary, {"m3", "its CPU or its network"}));
+}
+
+}  // namespace
+}  // namespace warden::diagnosis
