@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/diagnosis/alert_table.h"
@@ -23,8 +24,9 @@ constexpr Seconds kTransientFindingMax{60};
 
 // Findings that have their own alert, but are not part of an incident.
 constexpr auto kStandaloneAlerts = std::to_array<std::string_view>(
-    {"EtcdCheckDisabled", "EtcdDowngradeInProgress", "EtcdEndpointNotMember", "EtcdEvenVoters",
-     "EtcdLearnerRoleConflict", "EtcdLearnerStuck", "EtcdMembersUnexpected", "EtcdVersionSkew"});
+    {alerts::kCheckDisabled, alerts::kDowngradeInProgress, alerts::kEndpointNotMember,
+     alerts::kEvenVoters, alerts::kLearnerRoleConflict, alerts::kLearnerStuck,
+     alerts::kMembersUnexpected, alerts::kVersionSkew});
 
 metrics::Label OptionalMemberLabel(std::uint64_t id) {
   return {metrics::kMemberLabel, id == 0 ? "" : FormatId(id)};
@@ -55,14 +57,14 @@ Problem ToProblem(const Finding& finding, WallTime now) {
                   .member_id = finding.member_id,
                   .member = finding.member,
                   .is_confirmed = !finding.since || now - *finding.since > kTransientFindingMax};
-  if (finding.alert == "EtcdCheckDisabled") problem.cause = diagnosis::CauseName(finding.cause);
+  if (finding.alert == alerts::kCheckDisabled) problem.cause = diagnosis::CauseName(finding.cause);
   return problem;
 }
 
 // Lists the members behind a cluster outage. Unreachable members take precedence, because those
 // that still respond usually fail only for lack of quorum.
 std::string ListFailedMembers(const diagnosis::Verdict& verdict) {
-  for (const std::string_view alert : {"EtcdMemberUnreachable", "EtcdMemberNotWorking"}) {
+  for (const std::string_view alert : {alerts::kMemberUnreachable, alerts::kMemberNotWorking}) {
     std::vector<std::string> names;
     for (const Finding& finding : verdict.findings) {
       if (finding.alert == alert && std::ranges::count(names, finding.member) == 0)
@@ -204,9 +206,9 @@ void RenderProblems(metrics::Page& page, const Subject& subject) {
   diagnosis::AlertNames suppressed =
       diagnosis::ListConsequences(diagnosis::ListRecentAlerts(subject.incidents, now));
   if (subject.view.maintenance && subject.view.maintenance->IsOpen(now))
-    suppressed.insert({"EtcdEndpointDown", "EtcdMemberNotCovered"});
+    suppressed.insert({alerts::kEndpointDown, alerts::kMemberNotCovered});
   // The calls are refused for lack of a token, although the credentials may be right.
-  if (subject.verdict.Has(Cause::kLoginTimeout)) suppressed.insert("EtcdWardenAuthFailing");
+  if (subject.verdict.Has(Cause::kLoginTimeout)) suppressed.insert(alerts::kWardenAuthFailing);
 
   std::vector<Problem> problems;
   for (const diagnosis::Incident& incident : subject.incidents) {

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/base/deployment.h"
 #include "exporter/base/shell_word.h"
 #include "exporter/base/text.h"
@@ -49,64 +50,65 @@ constexpr AlertDefinition Risk(std::string_view name, Seconds delay, Topic topic
 
 // The alerts of etcd-native.rules.yml come last, because not every Prometheus has this file.
 constexpr auto kAlertTable = std::to_array<AlertDefinition>({
-    Outage("EtcdDataLost", 0s, kData, "Clients are seeing stale or missing data.", kRunStatus),
-    Outage("EtcdAlarmCorrupt", 0s, kData, kNoWrites, kReplace, true),
-    Outage("EtcdQuorumLost", 30s, kMembers, "Writes and consistent reads fail or time out.",
+    Outage(alerts::kDataLost, 0s, kData, "Clients are seeing stale or missing data.", kRunStatus),
+    Outage(alerts::kAlarmCorrupt, 0s, kData, kNoWrites, kReplace, true),
+    Outage(alerts::kQuorumLost, 30s, kMembers, "Writes and consistent reads fail or time out.",
            {"start the members that are down; if that fails, run ", "recover", "--dry-run"}),
-    Outage("EtcdClusterUnreachable", 30s, kMembers,
+    Outage(alerts::kClusterUnreachable, 30s, kMembers,
            "The cluster is down or unreachable from etcd-warden.",
            {"check that etcd is running, then run ", "doctor"}),
-    Outage("EtcdWritesStalled", 30s, kMembers, kNoWrites, kRunStatus),
-    Outage("EtcdAlarmNoSpace", 0s, kSpace, "All writes fail; reads and deletions work.",
+    Outage(alerts::kWritesStalled, 30s, kMembers, kNoWrites, kRunStatus),
+    Outage(alerts::kAlarmNoSpace, 0s, kSpace, "All writes fail; reads and deletions work.",
            {"run ", "defragment", "--dry-run",
             " to see how much space can be reclaimed. If old revisions fill the database, add "
             "`--compact-after 1s`, which discards them"},
            true),
 
-    Failure("EtcdEndpointWrongCluster", 2min, kMembers, Urgency::kCritical,
+    Failure(alerts::kEndpointWrongCluster, 2min, kMembers, Urgency::kCritical,
             "Clients of this endpoint are using a different cluster.",
             {"check the address, and whether this server was started without its data"}, false),
-    Failure("EtcdSplitView", 2min, kData, Urgency::kCritical, kInconsistentData,
+    Failure(alerts::kSplitView, 2min, kData, Urgency::kCritical, kInconsistentData,
             {"compare `etcd-warden member list --endpoints URL` for each endpoint"}, false),
-    Failure("EtcdHashMismatch", 0s, kData, Urgency::kCritical, kInconsistentData, kReplace, false),
-    Failure("EtcdRevisionDivergence", 10min, kData, Urgency::kCritical, kInconsistentData,
+    Failure(alerts::kHashMismatch, 0s, kData, Urgency::kCritical, kInconsistentData, kReplace,
+            false),
+    Failure(alerts::kRevisionDivergence, 10min, kData, Urgency::kCritical, kInconsistentData,
             kReplace),
-    Failure("EtcdMemberNotWorking", 30s, kMembers, Urgency::kCritical, kMemberUnavailable,
+    Failure(alerts::kMemberNotWorking, 30s, kMembers, Urgency::kCritical, kMemberUnavailable,
             kReadLog),
-    Failure("EtcdMemberUnreachable", 2min, kMembers, Urgency::kEscalating, kMemberUnavailable,
+    Failure(alerts::kMemberUnreachable, 2min, kMembers, Urgency::kEscalating, kMemberUnavailable,
             {"check that the host is up and etcd is running, then check its log and disk space"}),
     Failure(
-        "EtcdMemberUnstarted", 5min, kMembers, Urgency::kEscalating,
+        alerts::kMemberUnstarted, 5min, kMembers, Urgency::kEscalating,
         "The member is not serving clients. Unless it is a learner, it affects the quorum size.",
         {"start the member, or remove it with ", "member remove", "ID"}),
-    Failure("EtcdMemberRestarting", 0s, kMembers, Urgency::kWarning,
+    Failure(alerts::kMemberRestarting, 0s, kMembers, Urgency::kWarning,
             "Each restart disconnects the member's clients.", kReadLog),
-    Failure("EtcdQuotaCritical", 5min, kSpace, Urgency::kCritical, kNearlyFull, kRunStatus),
+    Failure(alerts::kQuotaCritical, 5min, kSpace, Urgency::kCritical, kNearlyFull, kRunStatus),
     Failure(
-        "EtcdDatabaseFilling", 3min, kSpace, Urgency::kWarning, kNearlyFull,
+        alerts::kDatabaseFilling, 3min, kSpace, Urgency::kWarning, kNearlyFull,
         {"run ", "keys top", "--live=30s", " to see what is being written, and stop that client"}),
 
-    Risk("EtcdQuotaHigh", 10min, kSpace, kNearlyFull),
-    Risk("EtcdDatabaseSizeSkew", 30min, kData, "Members may have inconsistent data.",
+    Risk(alerts::kQuotaHigh, 10min, kSpace, kNearlyFull),
+    Risk(alerts::kDatabaseSizeSkew, 30min, kData, "Members may have inconsistent data.",
          Urgency::kWarning, false),
-    Risk("EtcdMemberAtRisk", 5min, kMembers,
+    Risk(alerts::kMemberAtRisk, 5min, kMembers,
          "If this continues, requests may slow down and the member may fail.",
          Urgency::kEscalating),
-    Risk("EtcdNoFaultTolerance", 5min, kMembers, "The cluster is still available.",
+    Risk(alerts::kNoFaultTolerance, 5min, kMembers, "The cluster is still available.",
          Urgency::kEscalating, false),
-    Risk("EtcdFrequentLeaderChanges", 0s, kMembers,
+    Risk(alerts::kFrequentLeaderChanges, 0s, kMembers,
          "Each election stops writes for about a second.", Urgency::kWarning, false),
-    Risk("EtcdMemberLagging", 5min, kMembers, "Reads from this member may be slow or stale."),
-    Risk("EtcdWalFsyncSlow", 10min, kMembers, kSlow),
-    Risk("EtcdBackendCommitSlow", 10min, kMembers, kSlow),
-    Risk("EtcdPeerSendFailing", 10min, kMembers, kSlow),
-    Risk("EtcdPeerRoundTripSlow", 10min, kMembers, kSlow),
-    Risk("EtcdGrpcErrorsHigh", 5min, kMembers, kErrors, Urgency::kCritical),
-    Risk("EtcdProposalsFailing", 5min, kMembers, kErrors),
-    Risk("EtcdProposalsPending", 5min, kMembers, kSlow),
-    Risk("EtcdGrpcErrors", 10min, kMembers, kErrors),
-    Risk("EtcdSlowApplies", 10min, kMembers, kSlow),
-    Risk("EtcdGrpcSlow", 10min, kMembers, kSlow),
+    Risk(alerts::kMemberLagging, 5min, kMembers, "Reads from this member may be slow or stale."),
+    Risk(alerts::kWalFsyncSlow, 10min, kMembers, kSlow),
+    Risk(alerts::kBackendCommitSlow, 10min, kMembers, kSlow),
+    Risk(alerts::kPeerSendFailing, 10min, kMembers, kSlow),
+    Risk(alerts::kPeerRoundTripSlow, 10min, kMembers, kSlow),
+    Risk(alerts::kGrpcErrorsHigh, 5min, kMembers, kErrors, Urgency::kCritical),
+    Risk(alerts::kProposalsFailing, 5min, kMembers, kErrors),
+    Risk(alerts::kProposalsPending, 5min, kMembers, kSlow),
+    Risk(alerts::kGrpcErrors, 10min, kMembers, kErrors),
+    Risk(alerts::kSlowApplies, 10min, kMembers, kSlow),
+    Risk(alerts::kGrpcSlow, 10min, kMembers, kSlow),
 });
 
 Remedy ToRemedy(const FirstStep& step, std::uint64_t member_id) {
@@ -159,26 +161,26 @@ const AlertDefinition* FindAlertDefinition(std::string_view name) {
 }
 
 bool ReportsMemberDown(std::string_view alert) {
-  return alert == "EtcdMemberUnreachable" || alert == "EtcdMemberNotWorking" ||
-         alert == "EtcdMemberUnstarted";
+  return alert == alerts::kMemberUnreachable || alert == alerts::kMemberNotWorking ||
+         alert == alerts::kMemberUnstarted;
 }
 
 bool ReportsClusterDown(std::string_view alert) {
-  return alert == "EtcdQuorumLost" || alert == "EtcdClusterUnreachable";
+  return alert == alerts::kQuorumLost || alert == alerts::kClusterUnreachable;
 }
 
 Seconds DefaultDelay(const AlertDefinition& definition, bool is_critical) {
   // An outage becomes critical only after it has lasted, so it needs little further delay.
   // EtcdMemberAtRisk can be critical from the start, so it keeps its full delay.
   const bool escalates_over_time =
-      definition.urgency == Urgency::kEscalating && definition.name != "EtcdMemberAtRisk";
+      definition.urgency == Urgency::kEscalating && definition.name != alerts::kMemberAtRisk;
   return is_critical && escalates_over_time ? 1min : definition.delay;
 }
 
 bool NeedsHistory(const AlertDefinition& definition) {
-  return definition.impact == Impact::kRisk || definition.name == "EtcdDatabaseFilling" ||
-         definition.name == "EtcdHashMismatch" || definition.name == "EtcdMemberRestarting" ||
-         definition.name == "EtcdRevisionDivergence";
+  return definition.impact == Impact::kRisk || definition.name == alerts::kDatabaseFilling ||
+         definition.name == alerts::kHashMismatch || definition.name == alerts::kMemberRestarting ||
+         definition.name == alerts::kRevisionDivergence;
 }
 
 std::string FormatFirstStep(const Finding& finding, const std::string& cluster) {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <utility>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/base/text.h"
 #include "exporter/diagnosis/context.h"
 #include "exporter/etcd/membership.h"
@@ -71,7 +72,7 @@ void AddUnreadMetrics(const Context& context) {
           "cluster's member_metrics; " +
           std::string(kExposeMetricsAdvice);
       if (observed.member.record.metrics_time_out) finding.advice = kLargeResponseAdvice;
-      finding.alert = "EtcdCheckDisabled";
+      finding.alert = alerts::kCheckDisabled;
     }
     context.Add(observed, std::move(finding));
   }
@@ -101,7 +102,7 @@ void CheckLoss(const Context& context) {
                            .severity = Severity::kUnknown,
                            .found = kLossUnknown + loss.error().cause(),
                            .advice = loss.error().remedy(),
-                           .alert = "EtcdCheckDisabled"});
+                           .alert = alerts::kCheckDisabled});
   } else if (loss->has_value()) {
     context.AddForCluster(DescribeLoss(**loss, context.evidence.has_backups));
   }
@@ -203,7 +204,7 @@ Finding DescribeUnsafeRestart(const Status& problem) {
           .severity = Severity::kWarning,
           .found = "would not survive a restart: " + problem.cause(),
           .advice = problem.remedy(),
-          .alert = "EtcdMemberAtRisk"};
+          .alert = alerts::kMemberAtRisk};
 }
 
 Verdict Diagnose(const Evidence& evidence) {

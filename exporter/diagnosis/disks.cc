@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/config/limits_config.h"
@@ -62,14 +63,14 @@ std::optional<Finding> FindOccasionalStalls(const Context& context,
   if (syncs.slow > kSlowShare * syncs.count) {
     const double limit = ToSeconds(context.limits().slow_sync);
     return MakeDiskFinding(DescribeSlowShare(syncs, "fsyncs", limit, window->span),
-                           "EtcdWalFsyncSlow");
+                           alerts::kWalFsyncSlow);
   }
   if (!(commits.slow > kSlowShare * commits.count)) return std::nullopt;
   const double limit = ToSeconds(context.limits().slow_commit);
   const std::string share = DescribeSlowShare(commits, "commits", limit, window->span);
   // Unlike an fsync of the WAL, a commit is not part of each write.
   if (commits.stalls > 0 || HaveClientsSuffered(context, *window))
-    return MakeDiskFinding(share, "EtcdBackendCommitSlow");
+    return MakeDiskFinding(share, alerts::kBackendCommitSlow);
   const bool has_compacted = window->Increase(&MemberMetrics::compact_revision) > 0;
   return Finding{.cause = Cause::kDiskSlow,
                  .severity = Severity::kNote,
@@ -90,9 +91,11 @@ std::optional<Finding> FindRepeatedStalls(const ObservedMember& observed) {
                            alert);
   };
   // The `for` of these alerts is longer than the finding from one burst of stalls can last.
-  if (auto syncs = find(trailing->now.syncs - trailing->before.syncs, "fsyncs", "EtcdWalFsyncSlow"))
+  if (auto syncs =
+          find(trailing->now.syncs - trailing->before.syncs, "fsyncs", alerts::kWalFsyncSlow))
     return syncs;
-  return find(trailing->now.commits - trailing->before.commits, "commits", "EtcdBackendCommitSlow");
+  return find(trailing->now.commits - trailing->before.commits, "commits",
+              alerts::kBackendCommitSlow);
 }
 
 // Peer probes do not use the disk, and an fsync does not use the network. If both are slow, the
@@ -105,7 +108,7 @@ Finding BlameCpu(const Finding& disk) {
               "and " +
               disk.problems.front(),
           .advice = FirstStepFor(Cause::kProcessorStarved),
-          .alert = "EtcdMemberAtRisk"};
+          .alert = alerts::kMemberAtRisk};
 }
 
 }  // namespace
@@ -117,7 +120,7 @@ std::optional<Finding> FindSlowDisk(const Context& context, const ObservedMember
     Finding finding =
         MakeDiskFinding("WAL fsync takes " + FormatLatency(syncs.Mean()) +
                             " on average over the last " + FormatCount(syncs.count) + " fsyncs",
-                        "EtcdMemberAtRisk");
+                        alerts::kMemberAtRisk);
     // On an idle cluster, the last fsyncs can be from before the disk recovered.
     if (syncs.Mean() >= kDiskCriticalSeconds && syncs.slow >= 2 && IsStillSlow(observed))
       finding.severity = Severity::kError;
@@ -128,7 +131,7 @@ std::optional<Finding> FindSlowDisk(const Context& context, const ObservedMember
     return MakeDiskFinding("a backend commit takes " + FormatLatency(commits.Mean()) +
                                " on average over the last " + FormatCount(commits.count) +
                                " commits",
-                           "EtcdMemberAtRisk");
+                           alerts::kMemberAtRisk);
   }
   return std::nullopt;
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/diagnosis/cause_table.h"
@@ -37,11 +38,11 @@ Finding ExplainMissingEndpoint(const Context& context, const ObservedMember& obs
   if (member.name.empty()) {
     return {.cause = Cause::kNotStarted,
             .found = "was added to the cluster but never started",
-            .alert = "EtcdMemberUnstarted"};
+            .alert = alerts::kMemberUnstarted};
   }
   Finding finding{.cause = Cause::kNoConnection,
                   .found = "is unreachable: it is probably behind an endpoint that is down",
-                  .alert = "EtcdMemberUnreachable"};
+                  .alert = alerts::kMemberUnreachable};
   for (const etcd::EndpointView& endpoint : context.evidence.view.endpoints) {
     if (!etcd::Advertises(member, endpoint) || !etcd::IdentityOf(endpoint)) continue;
     const auto advertises = [&](const MemberVerdict& each) {
@@ -64,10 +65,11 @@ Finding ExplainUnreachable(const Context& context, const ObservedMember& observe
   const etcd::RpcError& error = etcd::IsAnswered(endpoint_view.status)
                                     ? *endpoint_view.read->error
                                     : *endpoint_view.status.error;
-  Finding finding{.cause = Cause::kNoConnection,
-                  .found = "is unreachable: " + error.message,
-                  .advice = error.remedy,
-                  .alert = observed.member.listed ? "EtcdMemberUnreachable" : "EtcdEndpointDown"};
+  Finding finding{
+      .cause = Cause::kNoConnection,
+      .found = "is unreachable: " + error.message,
+      .advice = error.remedy,
+      .alert = observed.member.listed ? alerts::kMemberUnreachable : alerts::kEndpointDown};
   if (error.reason == etcd::Reason::kTls) {
     finding.cause = Cause::kHandshakeRefused;
   } else if (etcd::SaysNoAnswer(error) && RefusesHandshake(context, observed)) {
@@ -112,7 +114,7 @@ Finding ExplainUnknown(const Context& context, const ObservedMember& observed) {
             .advice = context.evidence.discovers
                           ? "add an address that reaches it to the endpoints"
                           : "add its client URL to the endpoints, or set `discover: true`",
-            .alert = "EtcdMemberNotCovered"};
+            .alert = alerts::kMemberNotCovered};
   }
   const etcd::EndpointView& endpoint_view = *observed.endpoint_view;
   const auto& error = endpoint_view.read && endpoint_view.read->error ? endpoint_view.read->error
@@ -125,7 +127,7 @@ Finding ExplainUnknown(const Context& context, const ObservedMember& observed) {
                                         : error       ? error->message
                                                       : "no read was sent"),
       .advice = has_timed_out ? "increase the command or scrape timeout" : "",
-      .alert = "EtcdCheckDisabled"};
+      .alert = alerts::kCheckDisabled};
 }
 
 std::optional<Finding> FindStuckApply(const ObservedMember& observed, const Interval& recent) {
@@ -300,7 +302,7 @@ void AddHidden(const Context& context, const ObservedMember& observed) {
         observed, {.cause = Cause::kNoConnection,
                    .found = "is not responding to its peers, and " + why,
                    .advice = "check that etcd is running, its disk works and the peer port is open",
-                   .alert = "EtcdMemberUnreachable"});
+                   .alert = alerts::kMemberUnreachable});
   } else if (state == MemberState::kWorks) {
     context.Add(observed, {.cause = Cause::kOnlyLoopback,
                            .severity = Severity::kNote,
@@ -316,7 +318,7 @@ void AddHidden(const Context& context, const ObservedMember& observed) {
                                 .severity = Severity::kUnknown,
                                 .found = why + ", and no healthy peer reports on it",
                                 .advice = "make the local member's metrics endpoint reachable",
-                                .alert = "EtcdCheckDisabled"});
+                                .alert = alerts::kCheckDisabled});
   }
 }
 
@@ -350,7 +352,7 @@ void AddFailure(const Context& context, const ObservedMember& observed) {
   }
   const bool is_transient = EntryOf(finding.cause).course == CauseEntry::Course::kTransient;
   finding.severity = is_transient ? Severity::kWarning : Severity::kError;
-  finding.alert = is_transient ? "EtcdMemberAtRisk" : "EtcdMemberNotWorking";
+  finding.alert = is_transient ? alerts::kMemberAtRisk : alerts::kMemberNotWorking;
   context.AddFault(observed, std::move(finding));
 }
 
@@ -359,7 +361,7 @@ Finding DescribeForeignEndpoint(const Context& context, const etcd::EndpointView
   Finding finding{
       .cause = Cause::kWrongCluster,
       .found = "belongs to another cluster, " + FormatId(etcd::IdentityOf(endpoint)->cluster_id),
-      .alert = "EtcdEndpointWrongCluster"};
+      .alert = alerts::kEndpointWrongCluster};
   const auto main = etcd::StatusByMember(context.evidence.view, context.verdict.cluster_id);
   const auto is_behind = [&](const auto& each) {
     return each.second->status.value->revision < endpoint.status.value->revision;
@@ -384,7 +386,7 @@ void CheckEndpointIdentity(const Context& context, const ObservedMember& observe
                                          .severity = Severity::kUnknown,
                                          .found = "cannot be fully checked: " + error.message,
                                          .advice = error.remedy,
-                                         .alert = "EtcdCheckDisabled"});
+                                         .alert = alerts::kCheckDisabled});
     }
     context.AddFault(observed, {.cause = Cause::kUserRefused,
                                 .severity = Severity::kUnknown,
@@ -392,7 +394,7 @@ void CheckEndpointIdentity(const Context& context, const ObservedMember& observe
                                          endpoint_view.status.error->message,
                                 .advice = Remedy("set or correct `auth` in the configuration; ",
                                                  {"doctor"}, " checks the user"),
-                                .alert = "EtcdWardenAuthFailing"});
+                                .alert = alerts::kWardenAuthFailing});
   } else if (observed.is_foreign) {
     context.AddFault(observed, DescribeForeignEndpoint(context, endpoint_view));
   } else if (endpoint_view.status.ok() && !observed.member.listed && !context.verdict.is_kine) {
@@ -403,7 +405,7 @@ void CheckEndpointIdentity(const Context& context, const ObservedMember& observe
                                                 endpoint_view.member_list->error->message
                                           : "is not in the member list",
                       .advice = has_failed ? endpoint_view.member_list->error->remedy : "",
-                      .alert = "EtcdEndpointNotMember"});
+                      .alert = alerts::kEndpointNotMember});
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/base/wording.h"
 #include "exporter/diagnosis/alert_table.h"
 #include "exporter/diagnosis/context.h"
@@ -17,7 +18,7 @@ bool FollowsFromRestart(const Finding& finding, const MemberVerdict& member) {
   if (finding.key() != member.key()) return false;
   if (EntryOf(finding.cause).course != CauseEntry::Course::kLasting) return true;
   return member.is_down() &&
-         (ReportsMemberDown(finding.alert) || finding.alert == "EtcdMemberAtRisk");
+         (ReportsMemberDown(finding.alert) || finding.alert == alerts::kMemberAtRisk);
 }
 
 void ApplyMaintenance(const Context& context, const etcd::MaintenanceWindow& window) {

@@ -3,6 +3,7 @@
 #include <cmath>
 #include <utility>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/base/text.h"
 #include "exporter/base/version.h"
 #include "exporter/base/wording.h"
@@ -222,7 +223,7 @@ void CheckLinks(const Context& context) {
     if (peers.empty()) continue;
     Finding finding = DescribePartition(context, *observed, peers);
     finding.found = "is serving clients, but " + finding.found;
-    finding.alert = "EtcdMemberAtRisk";
+    finding.alert = alerts::kMemberAtRisk;
     for (const ObservedMember* peer : peers)
       context.verdict.partitioned_pairs.emplace_back(observed->member.id, peer->member.id);
     context.Add(*observed, std::move(finding));

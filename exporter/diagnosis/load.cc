@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/base/wording.h"
 #include "exporter/diagnosis/cause_table.h"
 #include "exporter/diagnosis/context.h"
@@ -13,7 +14,6 @@ namespace {
 
 using Metrics = etcd::MemberMetrics;
 
-constexpr const char* kAtRisk = "EtcdMemberAtRisk";
 constexpr double kLargeResponseBytes = 1e6;
 constexpr double kHeapShare = 0.9;
 constexpr double kDistantRoundTripSeconds = 0.03;
@@ -55,7 +55,7 @@ std::optional<Finding> FindExpensiveRequests(const Context& context,
                           FormatCount(slow) + " requests took more than 100 ms, and it sent " +
                           FormatSize(bytes) + " to clients",
                  .advice = FirstStepFor(Cause::kExpensiveRequests),
-                 .alert = kAtRisk};
+                 .alert = alerts::kMemberAtRisk};
 }
 
 // Returns the worst finding about any gRPC method. A burst of errors that has ended is only a
@@ -79,13 +79,13 @@ std::optional<Finding> FindGrpcProblem(const Context& context, const Interval& w
       found = Finding{.cause = Cause::kFailingRequests,
                       .found = "has failed " + FormatCount(calls.failed) + of_all,
                       .advice = "check the member's log",
-                      .alert = "EtcdGrpcErrors"};
+                      .alert = alerts::kGrpcErrors};
       const auto is_critical = [&](const etcd::CallMetrics& each) {
         return each.failed * 100 >
                kCriticalFailureFactor * context.limits().failed_calls_percent * each.all;
       };
       if (is_critical(calls) && is_critical(recent.Calls(method))) {
-        found->alert = "EtcdGrpcErrorsHigh";
+        found->alert = alerts::kGrpcErrorsHigh;
         return found;
       }
     } else if (!found && !is_always_slow &&
@@ -95,7 +95,7 @@ std::optional<Finding> FindGrpcProblem(const Context& context, const Interval& w
                                FormatLatency(ToSeconds(context.limits().slow_call)) + " for " +
                                FormatCount(calls.durations.slow) + of_all,
                       .advice = FirstStepFor(Cause::kExpensiveRequests),
-                      .alert = "EtcdGrpcSlow"};
+                      .alert = alerts::kGrpcSlow};
     }
   }
   return found;
@@ -108,13 +108,13 @@ std::optional<Finding> FindRequestProblem(const Context& context, const Observed
   std::optional<Finding> calls =
       window ? FindGrpcProblem(context, *window, observed.readings->Recent().value_or(*window))
              : std::nullopt;
-  if (calls && calls->alert == "EtcdGrpcErrorsHigh") return calls;
+  if (calls && calls->alert == alerts::kGrpcErrorsHigh) return calls;
   if (auto expensive = FindExpensiveRequests(context, observed)) return expensive;
   const std::optional<Interval> recent = observed.readings->Recent();
   if (recent && std::min(recent->before.pending, recent->now.pending) > kPendingProposals) {
     return Finding{.cause = Cause::kSlowRequests,
                    .found = "has " + FormatCount(recent->now.pending) + " pending writes",
-                   .alert = "EtcdProposalsPending"};
+                   .alert = alerts::kProposalsPending};
   }
   if (!window) return std::nullopt;
   if (const double failed = window->Increase(&Metrics::failed_proposals);
@@ -122,7 +122,7 @@ std::optional<Finding> FindRequestProblem(const Context& context, const Observed
     return Finding{
         .cause = Cause::kFailingRequests,
         .found = "failed to commit " + FormatCount(failed) + " writes in " + Span(window->span),
-        .alert = "EtcdProposalsFailing"};
+        .alert = alerts::kProposalsFailing};
   }
   if (HasManySlowRequests(context, *window) && !IsFarFromQuorum(context, *window)) {
     return Finding{.cause = Cause::kSlowRequests,
@@ -130,7 +130,7 @@ std::optional<Finding> FindRequestProblem(const Context& context, const Observed
                             FormatCount(window->Increase(&Metrics::slow_requests)) +
                             " requests in " + Span(window->span),
                    .advice = FirstStepFor(Cause::kExpensiveRequests),
-                   .alert = "EtcdSlowApplies"};
+                   .alert = alerts::kSlowApplies};
   }
   return calls;
 }
@@ -147,7 +147,7 @@ void CheckWatchers(const Context& context, const ObservedMember& observed) {
                          .found = "has slow watchers: " + FormatCount(recent->now.slow_watchers) +
                                   " of " + FormatCount(recent->now.watchers) + " are lagging",
                          .advice = FirstStepFor(Cause::kWatchersBehind),
-                         .alert = kAtRisk});
+                         .alert = alerts::kMemberAtRisk});
 }
 
 void CheckLeak(const Context& context, const ObservedMember& observed, Cause cause,
@@ -166,7 +166,7 @@ void CheckLeak(const Context& context, const ObservedMember& observed, Cause cau
     finding.found = "probably has a client that leaks " + what +
                     ": the count has grown steadily for " + Span(span) + ", from " +
                     FormatCount(growth.from) + " to " + FormatCount(growth.now);
-    finding.alert = kAtRisk;
+    finding.alert = alerts::kMemberAtRisk;
   } else if (growth.now >= 2 * limit && !observed.readings->Window()) {
     finding.severity = Severity::kNote;
     finding.found = "has " + FormatCount(growth.now) + " " + what +
@@ -178,8 +178,9 @@ void CheckLeak(const Context& context, const ObservedMember& observed, Cause cau
 }
 
 std::optional<Finding> FindLowMemory(const Context& context, const ObservedMember& observed) {
-  Finding finding{
-      .cause = Cause::kMemoryLow, .advice = FirstStepFor(Cause::kMemoryLow), .alert = kAtRisk};
+  Finding finding{.cause = Cause::kMemoryLow,
+                  .advice = FirstStepFor(Cause::kMemoryLow),
+                  .alert = alerts::kMemberAtRisk};
   const Metrics* metrics = observed.metrics();
   if (metrics != nullptr && metrics->heap_bytes > kHeapShare * metrics->heap_limit_bytes) {
     finding.found = "is low on memory: its heap is " + FormatSize(metrics->heap_bytes) +
@@ -209,7 +210,7 @@ void CheckFileDescriptors(const Context& context, const ObservedMember& observed
                          .found = "uses " + FormatCount(metrics.open_files) + " of its " +
                                   FormatCount(metrics.files_max) + " file descriptors",
                          .advice = FirstStepFor(Cause::kDescriptorsLow),
-                         .alert = kAtRisk});
+                         .alert = alerts::kMemberAtRisk});
 }
 
 void CheckClocks(const Context& context) {
@@ -233,7 +234,7 @@ void CheckClocks(const Context& context) {
              (offset > Seconds(0) ? " ahead of" : " behind") + " this host" +
              (are_all_skewed ? ". All members differ, so this host's clock is probably wrong" : ""),
          .advice = FirstStepFor(Cause::kClockOff),
-         .alert = kAtRisk});
+         .alert = alerts::kMemberAtRisk});
   }
 }
 

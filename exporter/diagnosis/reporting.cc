@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <initializer_list>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/diagnosis/alert_table.h"
 
 namespace warden::diagnosis {
@@ -20,7 +21,7 @@ bool IsInAftermath(const LastReport& report, WallTime now) {
 bool IsCoveredBy(const AlertCandidate& candidate, const AlertCandidate& other) {
   if (!other.is_confirmed || !other.reported_since) return false;
   // An alert about a mere risk must not delay the snapshot that an unreachable member triggers.
-  if (candidate.alert == "EtcdMemberUnreachable" &&
+  if (candidate.alert == alerts::kMemberUnreachable &&
       FindAlertDefinition(other.alert)->impact == Impact::kRisk) {
     return false;
   }
@@ -81,28 +82,34 @@ AlertNames ListConsequences(const AlertNames& causes) {
   const auto has_any = [&](std::initializer_list<std::string_view> alerts) {
     return std::ranges::any_of(alerts, [&](auto alert) { return causes.contains(alert); });
   };
-  const bool is_outage = has_any({"EtcdClusterUnreachable", "EtcdQuorumLost", "EtcdWritesStalled"});
+  const bool is_outage =
+      has_any({alerts::kClusterUnreachable, alerts::kQuorumLost, alerts::kWritesStalled});
 
   AlertNames explained;
-  if (is_outage || has_any({"EtcdDataLost"}))
-    explained.insert({"EtcdArchiveBehind", "EtcdBackupFailing"});
-  if (is_outage || has_any({"EtcdEndpointWrongCluster", "EtcdSplitView"}))
-    explained.insert({"EtcdEndpointNotMember", "EtcdMemberNotCovered"});
+  if (is_outage || has_any({alerts::kDataLost}))
+    explained.insert({alerts::kArchiveBehind, alerts::kBackupFailing});
+  if (is_outage || has_any({alerts::kEndpointWrongCluster, alerts::kSplitView}))
+    explained.insert({alerts::kEndpointNotMember, alerts::kMemberNotCovered});
   if (is_outage ||
-      has_any({"EtcdMemberNotWorking", "EtcdMemberUnreachable", "EtcdMemberRestarting"})) {
-    explained.insert({"EtcdCheckDisabled", "EtcdEndpointDown", "EtcdWardenAuthFailing"});
+      has_any({alerts::kMemberNotWorking, alerts::kMemberUnreachable, alerts::kMemberRestarting})) {
+    explained.insert({alerts::kCheckDisabled, alerts::kEndpointDown, alerts::kWardenAuthFailing});
   }
-  if (has_any({"EtcdMemberUnstarted", "EtcdSplitView"}))
-    explained.insert({"EtcdEvenVoters", "EtcdLearnerStuck", "EtcdMembersUnexpected"});
-  if (has_any({"EtcdAlarmCorrupt", "EtcdHashMismatch", "EtcdRevisionDivergence", "EtcdSplitView"}))
-    explained.insert({"EtcdArchiveQuarantined", "EtcdBackupFailing", "EtcdBackupQuarantined"});
-  if (has_any({"EtcdAlarmNoSpace", "EtcdDatabaseFilling", "EtcdQuotaCritical", "EtcdQuotaHigh"}))
-    explained.insert("EtcdQuotaProjected");
-  if (has_any({"EtcdBackupMissing", "EtcdBackupUnknown"})) explained.insert("EtcdArchiveBehind");
-  if (has_any({"EtcdBackupStoreLow"})) {
-    explained.insert({"EtcdArchiveBehind", "EtcdArchiveCopyFailing", "EtcdBackupCopyFailing",
-                      "EtcdBackupFailing", "EtcdBackupScheduleLate", "EtcdRestoreDrillFailed",
-                      "EtcdWardenAlertsDropped"});
+  if (has_any({alerts::kMemberUnstarted, alerts::kSplitView}))
+    explained.insert({alerts::kEvenVoters, alerts::kLearnerStuck, alerts::kMembersUnexpected});
+  if (has_any({alerts::kAlarmCorrupt, alerts::kHashMismatch, alerts::kRevisionDivergence,
+               alerts::kSplitView}))
+    explained.insert(
+        {alerts::kArchiveQuarantined, alerts::kBackupFailing, alerts::kBackupQuarantined});
+  if (has_any({alerts::kAlarmNoSpace, alerts::kDatabaseFilling, alerts::kQuotaCritical,
+               alerts::kQuotaHigh}))
+    explained.insert(alerts::kQuotaProjected);
+  if (has_any({alerts::kBackupMissing, alerts::kBackupUnknown}))
+    explained.insert(alerts::kArchiveBehind);
+  if (has_any({alerts::kBackupStoreLow})) {
+    explained.insert({alerts::kArchiveBehind, alerts::kArchiveCopyFailing,
+                      alerts::kBackupCopyFailing, alerts::kBackupFailing,
+                      alerts::kBackupScheduleLate, alerts::kRestoreDrillFailed,
+                      alerts::kWardenAlertsDropped});
   }
   return explained;
 }

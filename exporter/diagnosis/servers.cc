@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/diagnosis/cause_table.h"
@@ -27,7 +28,7 @@ void CheckStability(const Context& context, const ObservedMember& observed) {
                 {.cause = Cause::kRestarts,
                  .found = "has restarted " + std::to_string(record.restarts.size()) + within,
                  .advice = FirstStepFor(Cause::kRestarts),
-                 .alert = "EtcdMemberRestarting"});
+                 .alert = alerts::kMemberRestarting});
   } else if (is_frequent(record.outages, std::ssize(record.restarts)) &&
              !context.verdict.Has(Cause::kElections)) {
     // The finding about elections names this member, and its alert has no delay.
@@ -35,7 +36,7 @@ void CheckStability(const Context& context, const ObservedMember& observed) {
                 {.cause = Cause::kFlapping,
                  .found = "has dropped out " + std::to_string(record.outages.size()) + within,
                  .advice = FirstStepFor(Cause::kFlapping),
-                 .alert = "EtcdMemberAtRisk"});
+                 .alert = alerts::kMemberAtRisk});
   }
 }
 
@@ -91,7 +92,7 @@ void CheckDuplicates(const Context& context, const ObservedMember& observed) {
                .found = "shares its member id with other servers: " + Join(urls, " and ") +
                         " are separate servers, each with its own data",
                .advice = FirstStepFor(Cause::kDuplicateMember),
-               .alert = "EtcdSplitView"});
+               .alert = alerts::kSplitView});
 }
 
 }  // namespace
@@ -105,10 +106,11 @@ std::optional<Finding> JudgeExpiry(const std::string& whose, const Validity& val
   };
   if (!is_within(kCertificateWarning, kCertificateWarningShare)) return std::nullopt;
   const bool is_critical = is_within(kCertificateCritical, kCertificateCriticalShare);
-  return Finding{.severity = is_critical ? Severity::kError : Severity::kWarning,
-                 .found = fmt::format("{} {} {}, on {}", whose, end > now ? "expires" : "expired",
-                                      Relative(end, now), Absolute(end)),
-                 .alert = is_critical ? "EtcdCertificateExpiringSoon" : "EtcdCertificateExpiring"};
+  return Finding{
+      .severity = is_critical ? Severity::kError : Severity::kWarning,
+      .found = fmt::format("{} {} {}, on {}", whose, end > now ? "expires" : "expired",
+                           Relative(end, now), Absolute(end)),
+      .alert = is_critical ? alerts::kCertificateExpiringSoon : alerts::kCertificateExpiring};
 }
 
 void CheckServers(const Context& context) {

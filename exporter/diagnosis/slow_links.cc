@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/diagnosis/cause_table.h"
@@ -64,11 +65,11 @@ std::optional<Finding> CheckLinkQuality(const Context& context, const ObservedMe
       WasRunning(other, observed.readings->attempt().time - window->span)) {
     finding.found =
         "has lost " + FormatCount(lost) + " messages to " + name + " in " + Span(window->span);
-    finding.alert = "EtcdPeerSendFailing";
+    finding.alert = alerts::kPeerSendFailing;
   } else if (trips.slow > kSlowShare * trips.count) {
     finding.found = "has slow round trips to " + name + ": " + FormatLatency(trips.Mean()) +
                     " on average in " + Span(window->span);
-    finding.alert = "EtcdPeerRoundTripSlow";
+    finding.alert = alerts::kPeerRoundTripSlow;
     if (!HadSlowRead(context, observed) && !HadSlowRead(context, other)) {
       finding.found += ", but reads through both are fast, so only new connections may be slow";
       finding.severity = Severity::kNote;

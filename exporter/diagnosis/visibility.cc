@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/diagnosis/cause_table.h"
 #include "exporter/diagnosis/context.h"
 #include "exporter/etcd/errors.h"
@@ -191,7 +192,7 @@ void FindBlindSpots(Context& context) {
                     .severity = Severity::kUnknown,
                     .found = spot.prefix + DescribeBlindSpot(spot.cause, spot.error),
                     .advice = AdviseOnBlindSpot(spot.cause, *observed),
-                    .alert = member.listed ? "EtcdMemberUnreachable" : "EtcdEndpointDown"};
+                    .alert = member.listed ? alerts::kMemberUnreachable : alerts::kEndpointDown};
     if (works) {
       context.Add(*observed, std::move(finding));
     } else {

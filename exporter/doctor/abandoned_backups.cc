@@ -8,6 +8,7 @@
 
 #include "exporter/backup/summary_cache.h"
 #include "exporter/base/act_as_owner.h"
+#include "exporter/base/alert_names.h"
 #include "exporter/config/loader.h"
 #include "exporter/doctor/installed_service.h"
 #include "exporter/doctor/running_daemon.h"
@@ -50,7 +51,7 @@ std::optional<health::Recoverability> FindAbandonedBackups(
     if (!service.ok() || !IsInstalledConfig(service->config_file)) return std::nullopt;
     return ReportStoppedBackups(
         fmt::format("the service cannot start, because {} is missing", file.string()),
-        "put the file back, and restart the service", "EtcdWardenDown");
+        "put the file back, and restart the service", alerts::kWardenDown);
   }
   const auto config = config::Load(file).IgnoreError("the choice of the target has reported it");
   if (!config || !cluster_id) return std::nullopt;
@@ -59,7 +60,7 @@ std::optional<health::Recoverability> FindAbandonedBackups(
     return ReportStoppedBackups(
         fmt::format("the backups of {} are of this etcd, but its endpoints in {} are not",
                     each.name, file.string()),
-        "correct `endpoints` in that file, and reload the service", "EtcdBackupFailing");
+        "correct `endpoints` in that file, and reload the service", alerts::kBackupFailing);
   }
   return std::nullopt;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/collector/problems.h"
 #include "exporter/disk/policy.h"
 #include "exporter/health/assess.h"
@@ -13,13 +14,14 @@ namespace {
 // One replica is enough to raise these. The other backup alerts compare the replicas' metrics, or
 // have a threshold that users can change in the rule.
 constexpr auto kReportedBackupAlerts = std::to_array<std::string_view>(
-    {"EtcdArchiveDamaged", "EtcdArchiveQuarantined", "EtcdBackupCopyFailing", "EtcdBackupDamaged",
-     "EtcdBackupQuarantined", "EtcdRestoreDrillFailed"});
+    {alerts::kArchiveDamaged, alerts::kArchiveQuarantined, alerts::kBackupCopyFailing,
+     alerts::kBackupDamaged, alerts::kBackupQuarantined, alerts::kRestoreDrillFailed});
 
 // The rules detect these themselves, and only quote the finding. It is exported even while its own
 // alert is suppressed, because EtcdBackupTooOld, for example, quotes the last failure.
-constexpr auto kQuotedBackupFindings = std::to_array<std::string_view>(
-    {"EtcdArchiveBehind", "EtcdBackupFailing", "EtcdBackupUnknown", "EtcdDestinationIncomplete"});
+constexpr auto kQuotedBackupFindings =
+    std::to_array<std::string_view>({alerts::kArchiveBehind, alerts::kBackupFailing,
+                                     alerts::kBackupUnknown, alerts::kDestinationIncomplete});
 
 constexpr std::chrono::hours kDeletionDescribedFor{24};
 
@@ -28,11 +30,11 @@ constexpr std::chrono::hours kDeletionDescribedFor{24};
 void MergeUploadFailures(Findings& findings) {
   for (Finding& finding : findings) {
     const auto is_same_destination = [&](const Finding& other) {
-      return other.alert == "EtcdBackupCopyFailing" && other.destination == finding.destination;
+      return other.alert == alerts::kBackupCopyFailing && other.destination == finding.destination;
     };
-    if (finding.alert == "EtcdArchiveCopyFailing" &&
+    if (finding.alert == alerts::kArchiveCopyFailing &&
         std::ranges::none_of(findings, is_same_destination)) {
-      finding.alert = "EtcdBackupCopyFailing";
+      finding.alert = alerts::kBackupCopyFailing;
     }
   }
 }
@@ -44,7 +46,7 @@ void RenderDeletionTexts(metrics::Page& page, const BackupFacts& facts,
   for (const archive::MassDeletion& deletion : facts.archive->standing.mass_deletions) {
     if (now - deletion.time > kDeletionDescribedFor) continue;
     collector::RenderProblemText(page, facts.catalogue.cluster,
-                                 {.alert = "EtcdMassDeletion", .incident = deletion.incident},
+                                 {.alert = alerts::kMassDeletion, .incident = deletion.incident},
                                  {.reason = deletion.keys}, &texts, now);
   }
 }
@@ -63,20 +65,20 @@ void RenderBackupProblems(metrics::Page& page, const BackupFacts& facts,
     return std::ranges::count(assessed.findings, alert, &Finding::alert) > 0;
   };
   diagnosis::AlertNames causes = diagnosis::ListRecentAlerts(incidents, catalog.now);
-  for (const std::string_view alert : {"EtcdBackupMissing", "EtcdBackupUnknown"}) {
+  for (const std::string_view alert : {alerts::kBackupMissing, alerts::kBackupUnknown}) {
     if (is_found(alert)) causes.insert(alert);
   }
   // A disk that is merely low explains no failure.
   if (catalog.space &&
       disk::Assess(backup::BudgetOf(catalog), *catalog.space) == disk::Level::kFull) {
-    causes.insert("EtcdBackupStoreLow");
+    causes.insert(alerts::kBackupStoreLow);
   }
   diagnosis::AlertNames suppressed = diagnosis::ListConsequences(causes);
   // The rule counts an attempt without a backup as failed, even if the backup was lost afterwards.
   const bool has_succeeded =
       std::ranges::count(catalog.jobs, backup::JobState::kSucceeded, &backup::Job::state) > 0;
-  if (has_succeeded && is_found("EtcdBackupMissing") && !is_found("EtcdBackupFailing"))
-    suppressed.insert("EtcdBackupFailing");
+  if (has_succeeded && is_found(alerts::kBackupMissing) && !is_found(alerts::kBackupFailing))
+    suppressed.insert(alerts::kBackupFailing);
   collector::RenderSuppressed(page, catalog.cluster, suppressed);
 
   for (const Finding& finding : assessed.findings) {
@@ -85,7 +87,7 @@ void RenderBackupProblems(metrics::Page& page, const BackupFacts& facts,
     // Damage shows only after the archive has been checked.
     const collector::Problem problem{.alert = finding.alert,
                                      .destination = finding.destination,
-                                     .needs_history = finding.alert == "EtcdArchiveDamaged"};
+                                     .needs_history = finding.alert == alerts::kArchiveDamaged};
     if (is_reported && !suppressed.contains(finding.alert))
       collector::RenderProblem(page, catalog.cluster, problem);
     collector::RenderProblemText(page, catalog.cluster, problem, {.finding = finding.found + "."},

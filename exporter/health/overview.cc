@@ -6,6 +6,7 @@
 #include <string>
 
 #include "exporter/archive/shared.h"
+#include "exporter/base/alert_names.h"
 #include "exporter/base/text.h"
 #include "exporter/base/wording.h"
 #include "exporter/health/assess.h"
@@ -133,7 +134,7 @@ Findings CheckNewest(const BackupFacts& facts, const std::string& cluster) {
              .subject = "backups",
              .found = kNoBackupYet,
              .advice = Remedy("take one: ", {"backup take", {"--cluster", cluster}}),
-             .alert = "EtcdBackupMissing"}};
+             .alert = alerts::kBackupMissing}};
   }
   Cluster assessed;
   AddBackups(assessed, facts);

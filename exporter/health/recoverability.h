@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/base/clock.h"
 #include "exporter/base/finding.h"
 #include "exporter/base/json.h"
@@ -17,7 +18,7 @@
 namespace warden::health {
 
 // Reports the failed checks that no more specific alert covers.
-inline constexpr const char* kRecoveryAlert = "EtcdRecoveryCheckFailed";
+inline constexpr const char* kRecoveryAlert = alerts::kRecoveryCheckFailed;
 
 enum class CheckId { kBackupsRunning, kData, kOffsite, kKey, kRestore, kControlPlane };
 inline constexpr std::size_t kCheckCount = 6;

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "exporter/base/act_as_owner.h"
+#include "exporter/base/alert_names.h"
 #include "exporter/base/env.h"
 #include "exporter/health/overview.h"
 #include "exporter/offsite/share.h"
@@ -44,7 +45,7 @@ RecoveryReport ReportUnreadable(const Status& error) {
   report.recovery[CheckId::kData] = {.state = CheckState::kFailed,
                                      .text = text,
                                      .next_step = "check that its disk is mounted and responds",
-                                     .alert = "EtcdBackupUnknown",
+                                     .alert = alerts::kBackupUnknown,
                                      .severity = Severity::kError};
   return report;
 }

@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "exporter/base/alert_names.h"
+
 namespace warden::manual {
 namespace {
 
@@ -11,7 +13,7 @@ constexpr auto kSearchHints = std::to_array<SearchHint>({
     {"How do I uninstall it?", "installation#uninstall"},
     {"How do backups work?", "backups"},
     {"When is the next backup?", "backups#schedules-and-verification"},
-    {"Why did my backup fail?", "EtcdBackupFailing"},
+    {"Why did my backup fail?", alerts::kBackupFailing},
     {"How do I restore?", "restore"},
     {"How do I get an alert?", "monitoring#set-up-prometheus"},
     {"How do I see the logs?", "runbooks#where-things-are"},
@@ -29,8 +31,8 @@ constexpr auto kSearchHints = std::to_array<SearchHint>({
     {"How do I recover from lost quorum?", "restore#recovery-methods"},
     {"Can I repair a corrupt database without a backup?", "salvage#salvage-a-member-in-place"},
     {"What happens to Kubernetes when etcd is down?", "faq#what-happens-when-etcd-is-down"},
-    {"Why is a member unhealthy or unreachable?", "EtcdMemberUnreachable"},
-    {"Why is data inconsistent between members?", "EtcdHashMismatch"},
+    {"Why is a member unhealthy or unreachable?", alerts::kMemberUnreachable},
+    {"Why is data inconsistent between members?", alerts::kHashMismatch},
     {"How do I take a backup of an etcd cluster?", "backups#take-a-backup-manually"},
     {"What does a snapshot include? Must I save one on each member?", "backups#what-to-back-up"},
     {"Can I copy the data directory as a backup?", "backups#what-to-back-up"},
@@ -50,7 +52,7 @@ constexpr auto kSearchHints = std::to_array<SearchHint>({
     {"How do I shrink a full database?", "defragmentation#clear-a-nospace-alarm"},
     {"Why didn't compaction and defrag shrink the database?",
      "defragmentation#the-database-did-not-shrink-after-defrag"},
-    {"Why do members differ in size?", "EtcdDatabaseSizeSkew"},
+    {"Why do members differ in size?", alerts::kDatabaseSizeSkew},
     {"What is the maximum value size?", "errors#etcdserver-request-is-too-large"},
     {"How does auto-compaction differ from defragmentation?", "defragmentation#compaction"},
     {"Which metrics monitor size and fragmentation?",
@@ -83,9 +85,9 @@ constexpr auto kSearchHints = std::to_array<SearchHint>({
      "alerts#upstream-etcd-mixin-alerts"},
     {"Which endpoints should probes use?", "monitoring#check-cluster-health"},
     {"Why is disk I/O high when idle?", "faq#hardware-and-disk-speed"},
-    {"Why are leader elections or changes so frequent?", "EtcdFrequentLeaderChanges"},
-    {"Why are requests slow?", "EtcdSlowApplies"},
-    {"Why is fsync latency high?", "EtcdWalFsyncSlow"},
+    {"Why are leader elections or changes so frequent?", alerts::kFrequentLeaderChanges},
+    {"Why are requests slow?", alerts::kSlowApplies},
+    {"Why is fsync latency high?", alerts::kWalFsyncSlow},
     {"Why does memory usage increase?", "errors#high-memory-usage"},
     {"Why is CPU usage high?", "errors#high-cpu-usage"},
     {"Is my hardware or disk fast enough?", "faq#hardware-and-disk-speed"},

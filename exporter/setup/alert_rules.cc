@@ -7,6 +7,7 @@
 #include <optional>
 #include <string_view>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/base/json.h"
 #include "exporter/base/text.h"
 #include "exporter/config/yaml.h"
@@ -66,8 +67,8 @@ std::string FormatRule(const PrometheusRule& rule) {
 
 // These fire while the daemon cannot serve its runbooks.
 bool FiresWithoutDaemon(std::string_view alert) {
-  return alert == "EtcdWardenDown" || alert == "EtcdWardenInstanceDown" ||
-         alert == "EtcdWardenAbsent" || alert == "EtcdNoLeader";
+  return alert == alerts::kWardenDown || alert == alerts::kWardenInstanceDown ||
+         alert == alerts::kWardenAbsent || alert == alerts::kNoLeader;
 }
 
 // Returns the URL of the daemon that most runbook links point to. A single link is not enough,

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "exporter/base/alert_names.h"
 #include "exporter/base/number.h"
 #include "exporter/base/text.h"
 #include "exporter/config/fields.h"
@@ -39,7 +40,8 @@ std::vector<std::string> DefaultReplicaLabels() {
 
 // It applied only without a daemon's diagnosis, which the quota rules now require.
 bool IsDeprecatedThreshold(const PrometheusRule& rule, std::string_view name) {
-  return name == "fallback" && (rule.alert == "EtcdQuotaHigh" || rule.alert == "EtcdQuotaCritical");
+  return name == "fallback" &&
+         (rule.alert == alerts::kQuotaHigh || rule.alert == alerts::kQuotaCritical);
 }
 
 // Sets the threshold `name`, and returns the names of all thresholds in `expr`.

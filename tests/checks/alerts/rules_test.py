@@ -131,6 +131,13 @@ class Rules(unittest.TestCase):
             for line in re.findall(r".*# threshold.*", rule["expr"]):
                 self.assertRegex(line, r"^[^#]* [\d.]+ # threshold: \w+$")
 
+    def test_every_alert_that_the_code_names_has_a_rule(self) -> None:
+        header = (ALERTS.parent / "exporter/base/alert_names.h").read_text()
+        constants = dict(re.findall(r'k(\w+) = "(\w+)"', header))
+        self.assertEqual([f"Etcd{name}" for name in constants], list(constants.values()))
+        self.assertLessEqual(set(constants.values()), {alert["alert"] for alert in alerts()})
+        self.assertGreater(len(constants), 50)
+
     def test_stay_small_enough_to_review(self) -> None:
         self.assertLessEqual(sum((ALERTS / name).stat().st_size for name in RULE_FILES), 120_000)
         lengths = [len(alert["expr"]) for alert in alerts()]
