@@ -75,7 +75,7 @@ groups:
       summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} is slow to commit to its database
       description: |-
         {{ $m := "alert='EtcdBackendCommitSlow'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}1% of the commits take over {{ $value | humanizeDuration }}{{ end }}. The cluster is available, but requests may be slow. First step: check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackendCommitSlow.md
   - alert: EtcdSlowApplies
@@ -90,7 +90,7 @@ groups:
       summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} handles requests slowly
       description: |-
         {{ $m := "alert='EtcdSlowApplies'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}{{ printf "%.2f" $value }} requests per second take over 100ms{{ end }}. The cluster is available, but requests may be slow. First step: search the member's log for "took too long".{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdSlowApplies.md
   - alert: EtcdWalFsyncSlow
@@ -105,7 +105,7 @@ groups:
       summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} has slow WAL fsyncs
       description: |-
         {{ $m := "alert='EtcdWalFsyncSlow'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}1% of the fsyncs take over {{ $value | humanizeDuration }}{{ end }}. The cluster is available, but requests may be slow. First step: check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncSlow.md
   - alert: EtcdWalFsyncVerySlow
@@ -132,8 +132,8 @@ groups:
       summary: the round trip from member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} to {{ with $labels.To }}member {{ . }}{{ else }}a peer{{ end }} is slow
       description: |-
         {{ $m := "alert='EtcdPeerRoundTripSlow'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
-        {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}1% of the round trips take over {{ $value | humanizeDuration }}{{ end }}. The cluster is available, but requests may be slow. First step: check the network between the two members.{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}1% of the round trips take over {{ $value | humanizeDuration }}{{ end }}. The cluster is available, but requests may be slow. First step: check the network between the two members, and their CPU.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerRoundTripSlow.md
   - alert: EtcdPeerSendFailing
     expr: |-
@@ -146,8 +146,8 @@ groups:
       summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} is failing to send messages to {{ with $labels.To }}member {{ . }}{{ else }}a peer{{ end }}
       description: |-
         {{ $m := "alert='EtcdPeerSendFailing'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
-        {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}{{ printf "%.2f" $value }} Raft messages per second cannot be sent{{ end }}. The cluster is available, but requests may be slow. First step: check the network between the two members.{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}{{ printf "%.2f" $value }} Raft messages per second cannot be sent{{ end }}. The cluster is available, but requests may be slow. First step: check the network between the two members, and their CPU.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md
 - name: etcd-process
   rules:
@@ -180,7 +180,7 @@ groups:
       summary: '{{ or $labels.grpc_method "gRPC" }} calls are failing on member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}'
       description: |-
         {{ $m := "alert='EtcdGrpcErrors'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}{{ $value | humanizePercentage }} of the calls fail{{ end }}. Some client requests are failing. First step: run `etcd-warden status{{ with $labels.etcd_cluster }} --cluster {{ . }}{{ end }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrors.md
   - alert: EtcdGrpcErrorsHigh
@@ -196,7 +196,7 @@ groups:
       summary: many {{ or $labels.grpc_method "gRPC" }} calls are failing on member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}
       description: |-
         {{ $m := "alert='EtcdGrpcErrorsHigh'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}{{ $value | humanizePercentage }} of the calls fail{{ end }}. Some client requests are failing. First step: run `etcd-warden status{{ with $labels.etcd_cluster }} --cluster {{ . }}{{ end }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrorsHigh.md
   - alert: EtcdGrpcSlow
@@ -211,7 +211,7 @@ groups:
       summary: '{{ or $labels.grpc_method "gRPC" }} calls are slow on member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}'
       description: |-
         {{ $m := "alert='EtcdGrpcSlow'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}1% of the calls take over {{ $value | humanizeDuration }}{{ end }}. The cluster is available, but requests may be slow. First step: search the member's log for "took too long".{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcSlow.md
   - alert: EtcdProposalsFailing
@@ -225,7 +225,7 @@ groups:
       summary: writes are failing on member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}
       description: |-
         {{ $m := "alert='EtcdProposalsFailing'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}{{ printf "%.0f" $value }} Raft proposals in five minutes have timed out or found no leader{{ end }}. Some client requests are failing. First step: run `etcd-warden status{{ with $labels.etcd_cluster }} --cluster {{ . }}{{ end }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsFailing.md
   - alert: EtcdProposalsPending
@@ -239,6 +239,6 @@ groups:
       summary: writes are queuing up on member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}
       description: |-
         {{ $m := "alert='EtcdProposalsPending'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}{{ $value }} writes are pending{{ end }}. The cluster is available, but requests may be slow. First step: run `etcd-warden status{{ with $labels.etcd_cluster }} --cluster {{ . }}{{ end }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsPending.md

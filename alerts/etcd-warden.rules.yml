@@ -45,7 +45,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} has a CORRUPT alarm{{ with $labels.member }} for member {{ . }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}etcd has detected inconsistent data and raised the alarm. All writes fail. First step: run `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}` to confirm which member differs, and then replace it.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdAlarmCorrupt.md
   - alert: EtcdAlarmNoSpace
@@ -55,7 +55,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} has a NOSPACE alarm{{ with $labels.member }} on member {{ . }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}A database has reached its quota, and the alarm stays until it is disarmed. All writes fail; reads and deletions work. First step: run `etcd-warden defragment --dry-run --cluster {{ $labels.etcd_cluster }}` to see how much space can be reclaimed. If old revisions fill the database, add `--compact-after 1s`, which discards them.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdAlarmNoSpace.md
   - alert: EtcdClusterUnreachable
@@ -70,7 +70,7 @@ groups:
         {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}No member responds to any request. The cluster is down or unreachable from etcd-warden. First step: check that etcd is running, then run `etcd-warden doctor --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdClusterUnreachable.md
   - alert: EtcdDataLost
@@ -80,7 +80,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} appears to have lost data
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The cluster is empty, was rolled back or has a new ID, and etcd-warden has no record of a restore. Clients are seeing stale or missing data. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDataLost.md
   - alert: EtcdEndpointWrongCluster
@@ -91,7 +91,7 @@ groups:
       summary: an endpoint of etcd cluster {{ $labels.etcd_cluster }} belongs to another cluster{{ with $labels.member }}; check {{ . }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}A configured endpoint reports a different cluster ID. Clients of this endpoint are using a different cluster. First step: check the address, and whether this server was started without its data.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEndpointWrongCluster.md
   - alert: EtcdFrequentLeaderChanges
@@ -103,8 +103,8 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} has frequent leader elections
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
-        {{- else }}Restarts and maintenance do not explain the elections of the last 15 minutes. Each election stops writes for about a second. First step: check disk latency, CPU and network on the member that keeps losing leadership.{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- else }}Restarts and maintenance do not explain the elections of the last 15 minutes. Each election stops writes for about a second. First step: look for a leader with a slow disk or too little CPU, and for a follower that keeps losing its connection.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdFrequentLeaderChanges.md
   - alert: EtcdHashMismatch
     expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdHashMismatch"}
@@ -113,7 +113,7 @@ groups:
       summary: the members of etcd cluster {{ $labels.etcd_cluster }} have different data{{ with $labels.member }}; check {{ . }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The last consistency check or backup found different hashes at the same revision. Members are serving inconsistent data. First step: run `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}` to confirm which member differs, and then replace it.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashMismatch.md
   - alert: EtcdMemberAtRisk
@@ -128,7 +128,7 @@ groups:
         {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Fsyncs take over 1 second on average, or many calls fail. If this continues, requests may slow down and the member may fail. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberAtRisk.md
   - alert: EtcdMemberAtRisk
@@ -143,7 +143,7 @@ groups:
         {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The problem in the `cause` label persists. If this continues, requests may slow down and the member may fail. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberAtRisk.md
   - alert: EtcdMemberNotWorking
@@ -156,7 +156,7 @@ groups:
         {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Reads through this member fail or take over 3 seconds, or it refuses new connections. Clients of this member hang or must fail over. First step: check the member's log.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotWorking.md
   - alert: EtcdMemberRestarting
@@ -168,7 +168,7 @@ groups:
       summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} keeps restarting
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}etcd has restarted several times within 15 minutes. Each restart disconnects the member's clients. First step: check the log before the last restart, the liveness probe and the memory limit.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberRestarting.md
   - alert: EtcdMemberUnreachable
@@ -183,7 +183,7 @@ groups:
         {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The voting member has been down for too long, or another is failing or in maintenance too. Clients of this member hang or must fail over. First step: check that the host is up and etcd is running, then check its log and disk space.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
   - alert: EtcdMemberUnreachable
@@ -198,7 +198,7 @@ groups:
         {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The member does not respond on any endpoint, while the others have quorum. Clients of this member hang or must fail over. First step: check that the host is up and etcd is running, then check its log and disk space.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
   - alert: EtcdNoFaultTolerance
@@ -211,7 +211,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} will lose quorum if one more member fails
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Of three or more voting members, just enough have been healthy and connected for too long. The cluster is still available. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoFaultTolerance.md
   - alert: EtcdNoFaultTolerance
@@ -224,7 +224,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} will lose quorum if one more member fails
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Of three or more voting members, just enough are healthy and connected, and no alert about a member explains it. The cluster is still available. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoFaultTolerance.md
   - alert: EtcdQuorumLost
@@ -237,7 +237,7 @@ groups:
         {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Some members respond, but no voting member can serve a linearizable read. Writes and consistent reads fail or time out. First step: start the members that are down; if that fails, run `etcd-warden recover --dry-run --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuorumLost.md
   - alert: EtcdSplitView
@@ -248,7 +248,7 @@ groups:
       summary: the members of etcd cluster {{ $labels.etcd_cluster }} disagree about the member list or the leader
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Members report different member lists or different leaders in one Raft term, or share an ID. Members are serving inconsistent data. First step: compare `etcd-warden member list --endpoints URL` for each endpoint.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdSplitView.md
   - alert: EtcdWritesStalled
@@ -259,7 +259,7 @@ groups:
       summary: etcd cluster {{ $labels.etcd_cluster }} is not committing writes
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Reads succeed, but writes are pending and nothing has been committed for 3 seconds. All writes fail. First step: the network is probably dropping large packets; check the MTU between the members, and then their disks.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWritesStalled.md
 - name: etcd-warden-archive
@@ -951,7 +951,7 @@ groups:
       summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} is lagging
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The member has not applied many committed entries. Reads from this member may be slow or stale. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberLagging.md
   - alert: EtcdMemberNoLeader
@@ -989,7 +989,7 @@ groups:
       summary: member {{ $labels.member_id }} of etcd cluster {{ $labels.etcd_cluster }} was added and never started
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The voting member has still not joined, or another member is failing too. The member is not serving clients. Unless it is a learner, it affects the quorum size. First step: start the member, or remove it with `etcd-warden member remove {{ $labels.member_id }} --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnstarted.md
   - alert: EtcdMemberUnstarted
@@ -1002,7 +1002,7 @@ groups:
       summary: member {{ $labels.member_id }} of etcd cluster {{ $labels.etcd_cluster }} was added and never started
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The member is in the member list, but has never joined. The member is not serving clients. Unless it is a learner, it affects the quorum size. First step: start the member, or remove it with `etcd-warden member remove {{ $labels.member_id }} --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnstarted.md
   - alert: EtcdMembersUnexpected
@@ -1024,7 +1024,7 @@ groups:
       summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} has diverged from the other members
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}Its revision differs from theirs at the same applied Raft index. Members are serving inconsistent data. First step: run `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}` to confirm which member differs, and then replace it.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRevisionDivergence.md
   - alert: EtcdVersionSkew
@@ -1070,7 +1070,7 @@ groups:
       summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} will reach its database quota within an hour
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The database uses over 20% of the quota, and has grown at that pace for the last minutes. Writes will be rejected once the database is full. First step: run `etcd-warden keys top --live=30s --cluster {{ $labels.etcd_cluster }}` to see what is being written, and stop that client.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseFilling.md
   - alert: EtcdDatabaseSizeSkew
@@ -1081,7 +1081,7 @@ groups:
       summary: the databases of etcd cluster {{ $labels.etcd_cluster }} have very different sizes{{ with $labels.member }}; check {{ . }}{{ end }}
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}One member uses over 100 MB and 1.5 times as much space as another, and their key counts or compaction revisions differ. Members may have inconsistent data. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseSizeSkew.md
   - alert: EtcdDefragmentationRecommended
@@ -1107,7 +1107,7 @@ groups:
       summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} has almost reached its database quota
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The database file is almost as large as the quota. Writes will be rejected once the database is full. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaCritical.md
   - alert: EtcdQuotaHigh
@@ -1120,7 +1120,7 @@ groups:
       summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} is approaching its database quota
       description: |-
         {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+        {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
         {{- else }}The database file takes up most of the quota. Writes will be rejected once the database is full. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
       runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaHigh.md
   - alert: EtcdQuotaProjected

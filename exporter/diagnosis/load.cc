@@ -177,7 +177,7 @@ void CheckLeak(const Context& context, const ObservedMember& observed, Cause cau
   context.Add(observed, std::move(finding));
 }
 
-std::optional<Finding> FindLowMemory(const Context& context, const ObservedMember& observed) {
+std::optional<Finding> FindLowMemory(const ObservedMember& observed) {
   Finding finding{.cause = Cause::kMemoryLow,
                   .advice = FirstStepFor(Cause::kMemoryLow),
                   .alert = alerts::kMemberAtRisk};
@@ -249,7 +249,7 @@ void CheckLoad(const Context& context) {
   bool has_checked_leases = false;
   for (const ObservedMember& observed : context.members) {
     if (!observed.member.figures.read || observed.is_foreign) continue;
-    if (auto finding = FindLowMemory(context, observed)) context.Add(observed, *std::move(finding));
+    if (auto finding = FindLowMemory(observed)) context.Add(observed, *std::move(finding));
     CheckFileDescriptors(context, observed);
     if (observed.metrics() == nullptr || !observed.member.works()) continue;
     if (auto finding = FindRequestProblem(context, observed))

@@ -117,6 +117,7 @@ TEST_F(Impact, APageForFailingRequestsResolvesBeforeItsFiveMinuteWindow) {
 TEST_F(Impact, StallsMinutesApartAreOneWarning) {
   for (int i = 0; i < 6; ++i) {
     pages[1].commits.slow += 5;
+    pages[1].failed_proposals += 1;  // otherwise, they are only a note
     Wait(minutes(4) + 3 * kScrape);
   }
   EXPECT_EQ(pager.ListSent(), "EtcdBackendCommitSlow warning");

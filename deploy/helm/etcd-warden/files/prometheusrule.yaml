@@ -52,7 +52,7 @@ spec:
         summary: etcd cluster {{ $labels.etcd_cluster }} has a CORRUPT alarm{{ with $labels.member }} for member {{ . }}{{ end }}
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}etcd has detected inconsistent data and raised the alarm. All writes fail. First step: run `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}` to confirm which member differs, and then replace it.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdAlarmCorrupt.md
     - alert: EtcdAlarmNoSpace
@@ -62,7 +62,7 @@ spec:
         summary: etcd cluster {{ $labels.etcd_cluster }} has a NOSPACE alarm{{ with $labels.member }} on member {{ . }}{{ end }}
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}A database has reached its quota, and the alarm stays until it is disarmed. All writes fail; reads and deletions work. First step: run `etcd-warden defragment --dry-run --cluster {{ $labels.etcd_cluster }}` to see how much space can be reclaimed. If old revisions fill the database, add `--compact-after 1s`, which discards them.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdAlarmNoSpace.md
     - alert: EtcdClusterUnreachable
@@ -77,7 +77,7 @@ spec:
           {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}No member responds to any request. The cluster is down or unreachable from etcd-warden. First step: check that etcd is running, then run `etcd-warden doctor --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdClusterUnreachable.md
     - alert: EtcdDataLost
@@ -87,7 +87,7 @@ spec:
         summary: etcd cluster {{ $labels.etcd_cluster }} appears to have lost data
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}The cluster is empty, was rolled back or has a new ID, and etcd-warden has no record of a restore. Clients are seeing stale or missing data. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDataLost.md
     - alert: EtcdEndpointWrongCluster
@@ -98,7 +98,7 @@ spec:
         summary: an endpoint of etcd cluster {{ $labels.etcd_cluster }} belongs to another cluster{{ with $labels.member }}; check {{ . }}{{ end }}
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}A configured endpoint reports a different cluster ID. Clients of this endpoint are using a different cluster. First step: check the address, and whether this server was started without its data.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdEndpointWrongCluster.md
     - alert: EtcdFrequentLeaderChanges
@@ -110,8 +110,8 @@ spec:
         summary: etcd cluster {{ $labels.etcd_cluster }} has frequent leader elections
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
-          {{- else }}Restarts and maintenance do not explain the elections of the last 15 minutes. Each election stops writes for about a second. First step: check disk latency, CPU and network on the member that keeps losing leadership.{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- else }}Restarts and maintenance do not explain the elections of the last 15 minutes. Each election stops writes for about a second. First step: look for a leader with a slow disk or too little CPU, and for a follower that keeps losing its connection.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdFrequentLeaderChanges.md
     - alert: EtcdHashMismatch
       expr: etcd_cluster:etcdwarden_problem:max{alert="EtcdHashMismatch"}
@@ -120,7 +120,7 @@ spec:
         summary: the members of etcd cluster {{ $labels.etcd_cluster }} have different data{{ with $labels.member }}; check {{ . }}{{ end }}
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}The last consistency check or backup found different hashes at the same revision. Members are serving inconsistent data. First step: run `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}` to confirm which member differs, and then replace it.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdHashMismatch.md
     - alert: EtcdMemberAtRisk
@@ -135,7 +135,7 @@ spec:
           {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}Fsyncs take over 1 second on average, or many calls fail. If this continues, requests may slow down and the member may fail. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberAtRisk.md
     - alert: EtcdMemberAtRisk
@@ -150,7 +150,7 @@ spec:
           {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}The problem in the `cause` label persists. If this continues, requests may slow down and the member may fail. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberAtRisk.md
     - alert: EtcdMemberNotWorking
@@ -163,7 +163,7 @@ spec:
           {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}Reads through this member fail or take over 3 seconds, or it refuses new connections. Clients of this member hang or must fail over. First step: check the member's log.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberNotWorking.md
     - alert: EtcdMemberRestarting
@@ -175,7 +175,7 @@ spec:
         summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} keeps restarting
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}etcd has restarted several times within 15 minutes. Each restart disconnects the member's clients. First step: check the log before the last restart, the liveness probe and the memory limit.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberRestarting.md
     - alert: EtcdMemberUnreachable
@@ -190,7 +190,7 @@ spec:
           {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}The voting member has been down for too long, or another is failing or in maintenance too. Clients of this member hang or must fail over. First step: check that the host is up and etcd is running, then check its log and disk space.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
     - alert: EtcdMemberUnreachable
@@ -205,7 +205,7 @@ spec:
           {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}The member does not respond on any endpoint, while the others have quorum. Clients of this member hang or must fail over. First step: check that the host is up and etcd is running, then check its log and disk space.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnreachable.md
     - alert: EtcdNoFaultTolerance
@@ -218,7 +218,7 @@ spec:
         summary: etcd cluster {{ $labels.etcd_cluster }} will lose quorum if one more member fails
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}Of three or more voting members, just enough have been healthy and connected for too long. The cluster is still available. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoFaultTolerance.md
     - alert: EtcdNoFaultTolerance
@@ -231,7 +231,7 @@ spec:
         summary: etcd cluster {{ $labels.etcd_cluster }} will lose quorum if one more member fails
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}Of three or more voting members, just enough are healthy and connected, and no alert about a member explains it. The cluster is still available. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdNoFaultTolerance.md
     - alert: EtcdQuorumLost
@@ -244,7 +244,7 @@ spec:
           {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}{{ with .reason }}: {{ . }}{{ end }}{{ end }}{{ end }}
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}Some members respond, but no voting member can serve a linearizable read. Writes and consistent reads fail or time out. First step: start the members that are down; if that fails, run `etcd-warden recover --dry-run --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuorumLost.md
     - alert: EtcdSplitView
@@ -255,7 +255,7 @@ spec:
         summary: the members of etcd cluster {{ $labels.etcd_cluster }} disagree about the member list or the leader
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}Members report different member lists or different leaders in one Raft term, or share an ID. Members are serving inconsistent data. First step: compare `etcd-warden member list --endpoints URL` for each endpoint.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdSplitView.md
     - alert: EtcdWritesStalled
@@ -266,7 +266,7 @@ spec:
         summary: etcd cluster {{ $labels.etcd_cluster }} is not committing writes
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}Reads succeed, but writes are pending and nothing has been committed for 3 seconds. All writes fail. First step: the network is probably dropping large packets; check the MTU between the members, and then their disks.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWritesStalled.md
   - name: etcd-warden-archive
@@ -958,7 +958,7 @@ spec:
         summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} is lagging
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}The member has not applied many committed entries. Reads from this member may be slow or stale. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberLagging.md
     - alert: EtcdMemberNoLeader
@@ -996,7 +996,7 @@ spec:
         summary: member {{ $labels.member_id }} of etcd cluster {{ $labels.etcd_cluster }} was added and never started
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}The voting member has still not joined, or another member is failing too. The member is not serving clients. Unless it is a learner, it affects the quorum size. First step: start the member, or remove it with `etcd-warden member remove {{ $labels.member_id }} --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnstarted.md
     - alert: EtcdMemberUnstarted
@@ -1009,7 +1009,7 @@ spec:
         summary: member {{ $labels.member_id }} of etcd cluster {{ $labels.etcd_cluster }} was added and never started
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}The member is in the member list, but has never joined. The member is not serving clients. Unless it is a learner, it affects the quorum size. First step: start the member, or remove it with `etcd-warden member remove {{ $labels.member_id }} --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdMemberUnstarted.md
     - alert: EtcdMembersUnexpected
@@ -1031,7 +1031,7 @@ spec:
         summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} has diverged from the other members
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}Its revision differs from theirs at the same applied Raft index. Members are serving inconsistent data. First step: run `etcd-warden endpoint hashkv --cluster {{ $labels.etcd_cluster }}` to confirm which member differs, and then replace it.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdRevisionDivergence.md
     - alert: EtcdVersionSkew
@@ -1077,7 +1077,7 @@ spec:
         summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} will reach its database quota within an hour
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}The database uses over 20% of the quota, and has grown at that pace for the last minutes. Writes will be rejected once the database is full. First step: run `etcd-warden keys top --live=30s --cluster {{ $labels.etcd_cluster }}` to see what is being written, and stop that client.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseFilling.md
     - alert: EtcdDatabaseSizeSkew
@@ -1088,7 +1088,7 @@ spec:
         summary: the databases of etcd cluster {{ $labels.etcd_cluster }} have very different sizes{{ with $labels.member }}; check {{ . }}{{ end }}
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}One member uses over 100 MB and 1.5 times as much space as another, and their key counts or compaction revisions differ. Members may have inconsistent data. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdDatabaseSizeSkew.md
     - alert: EtcdDefragmentationRecommended
@@ -1114,7 +1114,7 @@ spec:
         summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} has almost reached its database quota
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}The database file is almost as large as the quota. Writes will be rejected once the database is full. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaCritical.md
     - alert: EtcdQuotaHigh
@@ -1127,7 +1127,7 @@ spec:
         summary: member {{ $labels.member }} ({{ $labels.address }}) of etcd cluster {{ $labels.etcd_cluster }} is approaching its database quota
         description: |-
           {{ $m := "" }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}The database file takes up most of the quota. Writes will be rejected once the database is full. First step: run `etcd-warden status --cluster {{ $labels.etcd_cluster }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdQuotaHigh.md
     - alert: EtcdQuotaProjected
@@ -1324,7 +1324,7 @@ spec:
         summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} is slow to commit to its database
         description: |-
           {{ $m := "alert='EtcdBackendCommitSlow'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}1% of the commits take over {{ $value | humanizeDuration }}{{ end }}. The cluster is available, but requests may be slow. First step: check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdBackendCommitSlow.md
     - alert: EtcdSlowApplies
@@ -1339,7 +1339,7 @@ spec:
         summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} handles requests slowly
         description: |-
           {{ $m := "alert='EtcdSlowApplies'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}{{ printf "%.2f" $value }} requests per second take over 100ms{{ end }}. The cluster is available, but requests may be slow. First step: search the member's log for "took too long".{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdSlowApplies.md
     - alert: EtcdWalFsyncSlow
@@ -1354,7 +1354,7 @@ spec:
         summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} has slow WAL fsyncs
         description: |-
           {{ $m := "alert='EtcdWalFsyncSlow'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}1% of the fsyncs take over {{ $value | humanizeDuration }}{{ end }}. The cluster is available, but requests may be slow. First step: check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdWalFsyncSlow.md
     - alert: EtcdWalFsyncVerySlow
@@ -1381,8 +1381,8 @@ spec:
         summary: the round trip from member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} to {{ with $labels.To }}member {{ . }}{{ else }}a peer{{ end }} is slow
         description: |-
           {{ $m := "alert='EtcdPeerRoundTripSlow'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
-          {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}1% of the round trips take over {{ $value | humanizeDuration }}{{ end }}. The cluster is available, but requests may be slow. First step: check the network between the two members.{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}1% of the round trips take over {{ $value | humanizeDuration }}{{ end }}. The cluster is available, but requests may be slow. First step: check the network between the two members, and their CPU.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerRoundTripSlow.md
     - alert: EtcdPeerSendFailing
       expr: |-
@@ -1395,8 +1395,8 @@ spec:
         summary: member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }} is failing to send messages to {{ with $labels.To }}member {{ . }}{{ else }}a peer{{ end }}
         description: |-
           {{ $m := "alert='EtcdPeerSendFailing'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
-          {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}{{ printf "%.2f" $value }} Raft messages per second cannot be sent{{ end }}. The cluster is available, but requests may be slow. First step: check the network between the two members.{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}{{ printf "%.2f" $value }} Raft messages per second cannot be sent{{ end }}. The cluster is available, but requests may be slow. First step: check the network between the two members, and their CPU.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md
   - name: etcd-process
     rules:
@@ -1429,7 +1429,7 @@ spec:
         summary: '{{ or $labels.grpc_method "gRPC" }} calls are failing on member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}'
         description: |-
           {{ $m := "alert='EtcdGrpcErrors'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}{{ $value | humanizePercentage }} of the calls fail{{ end }}. Some client requests are failing. First step: run `etcd-warden status{{ with $labels.etcd_cluster }} --cluster {{ . }}{{ end }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrors.md
     - alert: EtcdGrpcErrorsHigh
@@ -1445,7 +1445,7 @@ spec:
         summary: many {{ or $labels.grpc_method "gRPC" }} calls are failing on member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}
         description: |-
           {{ $m := "alert='EtcdGrpcErrorsHigh'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}{{ $value | humanizePercentage }} of the calls fail{{ end }}. Some client requests are failing. First step: run `etcd-warden status{{ with $labels.etcd_cluster }} --cluster {{ . }}{{ end }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcErrorsHigh.md
     - alert: EtcdGrpcSlow
@@ -1460,7 +1460,7 @@ spec:
         summary: '{{ or $labels.grpc_method "gRPC" }} calls are slow on member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}'
         description: |-
           {{ $m := "alert='EtcdGrpcSlow'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}1% of the calls take over {{ $value | humanizeDuration }}{{ end }}. The cluster is available, but requests may be slow. First step: search the member's log for "took too long".{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdGrpcSlow.md
     - alert: EtcdProposalsFailing
@@ -1474,7 +1474,7 @@ spec:
         summary: writes are failing on member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}
         description: |-
           {{ $m := "alert='EtcdProposalsFailing'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}{{ printf "%.0f" $value }} Raft proposals in five minutes have timed out or found no leader{{ end }}. Some client requests are failing. First step: run `etcd-warden status{{ with $labels.etcd_cluster }} --cluster {{ . }}{{ end }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsFailing.md
     - alert: EtcdProposalsPending
@@ -1488,6 +1488,6 @@ spec:
         summary: writes are queuing up on member {{ or $labels.member $labels.instance }}{{ with $labels.etcd_cluster }} of etcd cluster {{ . }}{{ end }}
         description: |-
           {{ $m := "alert='EtcdProposalsPending'," }}{{ range $k, $v := $labels }}{{ if match `^[a-z]\w*$` $k }}{{ $m = printf "%s%s=%q," $m $k $v }}{{ end }}{{ end }}
-          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
+          {{- range printf "topk(1, etcdwarden_problem_info{%s})" $m | query }}{{ with .Labels }}Diagnosis: {{ .finding }}{{ or .finding_rest "" }}{{ with .unusual }} Unusual: {{ . }}.{{ end }} {{ .effect }} First step: {{ .step }}{{ or .step_rest "" }}{{ end }}
           {{- else }}{{ if $labels.alert }}A threshold is exceeded{{ else }}{{ $value }} writes are pending{{ end }}. The cluster is available, but requests may be slow. First step: run `etcd-warden status{{ with $labels.etcd_cluster }} --cluster {{ . }}{{ end }}`.{{ end }}
         runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdProposalsPending.md
