@@ -353,8 +353,12 @@ TEST(Tidy, EveryPhraseFindsItsExample) {
 
 TEST(Tidy, TheArchitecturePageListsEveryModuleInItsLayer) {
   const std::string page = ReadFile("exporter/README.md");
+  const std::map<std::string, std::string> titles = {
+      {"ground", "Foundation"},     {"formats", "File formats"},  {"observation", "Cluster access"},
+      {"stores", "Backup storage"}, {"procedures", "Operations"}, {"findings", "Health reporting"},
+      {"faces", "Interfaces"}};
   for (const Module& each : Modules()) {
-    const std::string row = "\n| " + each.layer + " | `" + each.name + "/` |";
+    const std::string row = "\n| " + titles.at(each.layer) + " | `" + each.name + "/` |";
     EXPECT_NE(page.find(row), std::string::npos) << "exporter/README.md:1: add the row" << row;
   }
 }
