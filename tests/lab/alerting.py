@@ -27,10 +27,13 @@ INBOX = ("127.0.0.1", 9095)
 SECONDS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
 
 
-def shorten(rules: str, speedup: int = SPEEDUP) -> str:
+def shorten(rules: str, speedup: int = SPEEDUP, floor: int = 0) -> str:
+    """Divides each `for`, but shortens none to less than `floor` seconds."""
+
     def divide(found: re.Match[str]) -> str:
         parts = re.findall(r"(\d+)([smhd])", found[2])
-        return f"{found[1]}{sum(int(count) * SECONDS[unit] for count, unit in parts) // speedup}s"
+        seconds = sum(int(count) * SECONDS[unit] for count, unit in parts)
+        return f"{found[1]}{max(seconds // speedup, min(seconds, floor))}s"
 
     return re.sub(r"""^([ -]*"?for"?: )["']?(\w+)["']?$""", divide, rules, flags=re.MULTILINE)
 
@@ -46,6 +49,8 @@ class Monitoring:
     def __init__(self, warden: Warden, speedup: int = SPEEDUP) -> None:
         self.warden = warden
         self.notifications: list[Notification] = []
+        self.delivered: list[dict[str, Any]] = []  # each firing alert of each message, with `time`
+        self.shortest_for = 0  # seconds; the `floor` of `shorten`
         self.other_rules: Path | None = None  # Prometheus evaluates them, but nobody is notified
         self.interval: int | None = None  # seconds; replaces the short intervals of the lab
         self._notified: set[tuple[str, str]] = set()
@@ -59,7 +64,8 @@ class Monitoring:
         own.mkdir()
         shutil.copy(given / "etcd-warden.token", own)
         for name in RULE_FILES:
-            (own / name).write_text(shorten((given / name).read_text(), self._speedup))
+            rules = (given / name).read_text()
+            (own / name).write_text(shorten(rules, self._speedup, self.shortest_for))
         config = yaml.safe_load((given / "prometheus.yml").read_text())
         config["global"] = {
             "scrape_interval": "5s",
@@ -117,6 +123,9 @@ class Monitoring:
             for each in message["alerts"]
             if each["status"] == "firing"
         }
+        self.delivered += [
+            each | {"time": time.time()} for each in message["alerts"] if each["status"] == "firing"
+        ]
         if new := [labels for key, labels in firing.items() if key not in self._notified]:
             self.notifications.append(Notification(time.time(), new))
             print(f"{time.time():.3f} people are notified of", [each["alertname"] for each in new])

@@ -1,23 +1,33 @@
 """The means with which faults are made."""
 
+import fcntl
 import itertools
 import re
+import secrets
 import signal
+import socket
+import struct
+import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
+from queue import SimpleQueue
+from threading import Thread
 
 from lab.cluster import Member
 from lab.machine import START_LIMIT, Machine, send
 from lab.process import Process
 from lab.report import NotCheckedError
-from lab.sandbox import LOGS, TOP, run
+from lab.sandbox import LOGS, NETWORK, TOP, run
 from lab.service import Warden
 from lab.waiting import LabError, wait_until
 from lab.witness import LEDGER, LIMIT
 from lab.world import World
 
 FOREVER = 3600.0
+CGROUPS = Path("/sys/fs/cgroup")
+CPU_PERIOD_MICROSECONDS = 200_000
+TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x1, 0x1000
 _numbers = itertools.count(1)
 
 
@@ -28,9 +38,11 @@ def running(server: Member | Warden) -> int:
 
 
 @contextmanager
-def delayed_syncs(pid: int, seconds: float, only: Path | None = None) -> Iterator[None]:
-    argv = ["strace", "-f", "-o", "/dev/null", "-p", str(pid), "-e", "trace=fsync,fdatasync"]
-    argv += ["-e", f"inject=fsync,fdatasync:delay_enter={int(seconds * 1000)}ms"]
+def delayed_syncs(
+    pid: int, seconds: float, only: Path | None = None, calls: str = "fsync,fdatasync"
+) -> Iterator[None]:
+    argv = ["strace", "-f", "-o", "/dev/null", "-p", str(pid), "-e", f"trace={calls}"]
+    argv += ["-e", f"inject={calls}:delay_enter={int(seconds * 1000)}ms"]
     argv += ["-P", str(only)] if only else []
     tracer = Process("strace", argv, LOGS / f"strace-{next(_numbers)}.log")
     tracer.start()
@@ -50,6 +62,56 @@ def dropped(*rules: tuple[Machine, str], hook: str = "input") -> Iterator[None]:
     yield
     for machine, table in tables:
         machine.admit(table)
+
+
+@contextmanager
+def limited_cpu(pid: int, cores: float) -> Iterator[None]:
+    """Gives the process a CPU quota, like the limit of a container."""
+    is_unified = (CGROUPS / "cgroup.controllers").exists()
+    parent = CGROUPS if is_unified else CGROUPS / "cpu"
+    group, quota = parent / f"lab-{secrets.token_hex(4)}", round(cores * CPU_PERIOD_MICROSECONDS)
+    group.mkdir()
+    try:
+        if is_unified:
+            (group / "cpu.max").write_text(f"{quota} {CPU_PERIOD_MICROSECONDS}")
+        else:
+            (group / "cpu.cfs_period_us").write_text(str(CPU_PERIOD_MICROSECONDS))
+            (group / "cpu.cfs_quota_us").write_text(str(quota))
+        (group / "cgroup.procs").write_text(str(pid))
+        yield
+    finally:  # a cgroup outlives the namespaces of the run
+        with suppress(ProcessLookupError):
+            (parent / "cgroup.procs").write_text(str(pid))
+        group.rmdir()
+
+
+def delay_packets(machine: Machine, seconds: float) -> None:
+    """Delays every packet that the host sends. Some kernels lack netem, so this uses a TUN."""
+    with machine.network():
+        tunnel = open("/dev/net/tun", "r+b", buffering=0)  # noqa: SIM115 (open until the run ends)
+        fcntl.ioctl(tunnel, TUNSETIFF, struct.pack("16sH22x", b"delay", IFF_TUN | IFF_NO_PI))
+        sender = socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_RAW)
+        sender.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, b"eth0")
+    queue: SimpleQueue[tuple[float, bytes]] = SimpleQueue()
+
+    def receive() -> None:
+        while packet := tunnel.read(1 << 16):
+            if packet[0] >> 4 == 4:  # IPv4
+                queue.put((time.monotonic() + seconds, packet))
+
+    def forward() -> None:
+        while True:
+            due, packet = queue.get()
+            time.sleep(max(0.0, due - time.monotonic()))
+            sender.sendto(packet, (socket.inet_ntoa(packet[16:20]), 0))
+
+    for work in (receive, forward):
+        Thread(target=work, daemon=True).start()
+    # The more specific route takes all traffic, except that of the socket bound to eth0.
+    machine.shell(f"""
+        echo 2 >/proc/sys/net/ipv4/conf/eth0/rp_filter
+        ip link set delay up
+        ip route add {NETWORK}.0/25 dev delay src {machine.address}""")
 
 
 @contextmanager

@@ -62,7 +62,7 @@ def _let_daemon_read(world: World) -> None:
     time.sleep(0.3)
 
 
-def _keep_doing(step: Callable[[], object], pause: float) -> None:
+def keep_doing(step: Callable[[], object], pause: float) -> None:
     """Lets a trend go on for as long as an alert waits."""
 
     def repeat() -> None:
@@ -136,7 +136,7 @@ def watchers_leak(world: World) -> Iterator[None]:
         leak(2500)
         wait_until(lambda n=total: count_watchers() >= n, 120, "the watches are open", interval=1)
         _let_daemon_read(world)
-    _keep_doing(lambda: leak(500), 30)
+    keep_doing(lambda: leak(500), 30)
     yield
 
 
@@ -203,7 +203,7 @@ def leases_leak(world: World) -> Iterator[None]:
         for _ in range(400):
             gateway.call("lease/grant", TTL=3600)
         _let_daemon_read(world)
-    _keep_doing(lambda: gateway.call("lease/grant", TTL=3600), 0.3)
+    keep_doing(lambda: gateway.call("lease/grant", TTL=3600), 0.3)
     yield
 
 
@@ -248,7 +248,7 @@ def descriptors_run_out(world: World) -> Iterator[None]:
     while len(list(files.iterdir())) < 360:
         clients.append(member.connect())
         clients[-1].revision()
-    _keep_doing(lambda: [each.revision() for each in clients], 20)
+    keep_doing(lambda: [each.revision() for each in clients], 20)
     yield
 
 
