@@ -13,3 +13,7 @@ foreach(version 3.4 3.5 3.6 3.7)
   warden_skips(incidents.${suffix} "only root can make namespaces" "no etcd 3\\.[0-9]+ is here")
 endforeach()
 set_property(TEST incidents.3_4 incidents.3_5 incidents.3_6 APPEND PROPERTY LABELS thorough)
+
+warden_add_test(incidents.verdicts
+  COMMAND ${Python3_EXECUTABLE} -B -m unittest --verbose long.incidents.verdicts_test
+  WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/tests)
