@@ -49,7 +49,7 @@ class Monitoring:
     def __init__(self, warden: Warden, speedup: int = SPEEDUP) -> None:
         self.warden = warden
         self.notifications: list[Notification] = []
-        self.delivered: list[dict[str, Any]] = []  # each firing alert of each message, with `time`
+        self.delivered: list[dict[str, Any]] = []  # each alert of each message, with `time`
         self.shortest_for = 0  # seconds; the `floor` of `shorten`
         self.other_rules: Path | None = None  # Prometheus evaluates them, but nobody is notified
         self.interval: int | None = None  # seconds; replaces the short intervals of the lab
@@ -123,9 +123,7 @@ class Monitoring:
             for each in message["alerts"]
             if each["status"] == "firing"
         }
-        self.delivered += [
-            each | {"time": time.time()} for each in message["alerts"] if each["status"] == "firing"
-        ]
+        self.delivered += [each | {"time": time.time()} for each in message["alerts"]]
         if new := [labels for key, labels in firing.items() if key not in self._notified]:
             self.notifications.append(Notification(time.time(), new))
             print(f"{time.time():.3f} people are notified of", [each["alertname"] for each in new])

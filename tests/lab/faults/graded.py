@@ -37,8 +37,8 @@ def _drop_both_ways(world: World, member: Member, match: str) -> None:
 def _store(member: Member, count: int, size: int) -> dict[str, str]:
     """Writes keys, and returns the range that selects them."""
     client = member.connect()
-    for first in range(0, count, 500):
-        client.txn((Put(b"/pods/%d" % (first + n), bytes(size)) for n in range(500)), LONG_TIMEOUT)
+    for first in range(0, count, 250):
+        client.txn((Put(b"/pods/%d" % (first + n), bytes(size)) for n in range(250)), LONG_TIMEOUT)
     return prefix_range(b"/pods/")
 
 
@@ -121,7 +121,7 @@ def memory_keeps_running_out(_: World, member: Member, limit_mb: float) -> Itera
             stalled.append(HTTPConnection(member.machine.address, PORT))
             stalled[-1].request("POST", "/v3/kv/range", json.dumps(keys))
 
-    keep_doing(grow, 4)
+    keep_doing(grow, 2)
     yield
 
 
@@ -145,6 +145,6 @@ def client_keeps_adding_watches(world: World, member: Member, rate: float) -> It
     """Each watch covers the keys that the witness writes."""
     watches = f"while sleep 1; do yes 'watch --prefix /plain/' | head -n {rate:.0f}; done"
     client = " ".join([str(BIN / "etcdctl"), *world.cluster.client_flags([member]), "watch", "-i"])
-    with limited_cpu(running(member), SMALL_HOST_CORES / 2):
+    with limited_cpu(running(member), SMALL_HOST_CORES / 4):
         member.machine.spawn(LOGS / "watchers.log", "sh", "-c", f"{watches} | {client} >/dev/null")
         yield

@@ -26,7 +26,7 @@ from lab.world import World
 
 FOREVER = 3600.0
 CGROUPS = Path("/sys/fs/cgroup")
-CPU_PERIOD_MICROSECONDS = 200_000
+CPU_PERIOD_MICROSECONDS = 250_000
 TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x1, 0x1000
 _numbers = itertools.count(1)
 

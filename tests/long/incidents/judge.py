@@ -43,7 +43,7 @@ def _load_rules() -> dict[tuple[str, str], Any]:
     return {(each["alert"], each["labels"]["severity"]): each for each in rules}
 
 
-def _waiting_time(alert: tuple[str, str]) -> int:
+def waiting_time(alert: tuple[str, str]) -> int:
     """The `for` in seconds of the shipped alert with this name and severity."""
     parts = re.findall(r"(\d+)([smhd])", _load_rules()[alert].get("for", ""))
     return sum(int(count) * SECONDS[unit] for count, unit in parts)
@@ -157,11 +157,11 @@ def _await_alert(world: World, incident: Incident, scrapes: int, promised: str) 
 
     def in_time(alert: tuple[str, str]) -> bool:
         if incident.pages:
-            delay = NOTICE_SECONDS + _waiting_time(alert) + DELIVERY_SECONDS
+            delay = NOTICE_SECONDS + waiting_time(alert) + DELIVERY_SECONDS
             if alert[1] != "critical" or delay > PAGE_SECONDS:
                 return False
         # The stock rules need a scrape as well, so an equal `for` is enough for the first scrape.
-        delay = _waiting_time(alert) + (NOTICE_SECONDS if scrapes > 1 else 0)
+        delay = waiting_time(alert) + (NOTICE_SECONDS if scrapes > 1 else 0)
         return incident.stock is None or delay <= incident.stock
 
     def firing() -> list[tuple[str, str]]:
@@ -179,7 +179,7 @@ def _await_alert(world: World, incident: Incident, scrapes: int, promised: str) 
         reporting = world.wardens[0].metrics().select("problem")
         accepted.update(each.labels["alert"] for each in reporting)
         is_kept = any(name in accepted for name, _ in alerts)
-        return sorted(filter(in_time, alerts), key=_waiting_time) if is_kept else []
+        return sorted(filter(in_time, alerts), key=waiting_time) if is_kept else []
 
     return wait_until(firing, LIMIT, f"{promised} fires, and an alert is in time", interval=2)[0]
 
@@ -235,7 +235,7 @@ def _play(incident: Incident, world: World, recorder: Recorder | None) -> str:
     if recorder:
         if alert[0] == "EtcdDatabaseFilling":
             # The replay can prolong a state but not growth, so record the rule's whole wait.
-            time.sleep(_waiting_time(alert))
+            time.sleep(waiting_time(alert))
         recorder.finish(incident, began)
     if incident.fails_over:
         _check_no_page(world)
@@ -252,7 +252,7 @@ def _play(incident: Incident, world: World, recorder: Recorder | None) -> str:
             interval=1,
         )
     return (
-        f"{seconds:.0f} s, {alert[0]} ({alert[1]}) after {_waiting_time(alert)} s: {found['text']}"
+        f"{seconds:.0f} s, {alert[0]} ({alert[1]}) after {waiting_time(alert)} s: {found['text']}"
     )
 
 

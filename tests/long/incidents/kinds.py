@@ -47,7 +47,7 @@ KINDS = (
     # Without pre-vote, which is the default of etcd 3.4, each return deposes the leader.
     Kind("flapping-link", graded.link_flaps, (6, 18), "network partition", "outages|flap",
          flags={"pre-vote": "false"}),
-    Kind("cpu-starvation", graded.cpu_is_scarce, (0.005, 0.01), "cpu", "CPU"),
+    Kind("cpu-starvation", graded.cpu_is_scarce, (0.004, 0.007), "cpu", "CPU"),
     Kind("defragmentation", graded.defragmentation_repeats, (15, 60), "defragmentation",
          "defragment"),
     Kind("watch-storm", graded.client_keeps_adding_watches, (40, 100), "watches load cpu memory",

@@ -1,13 +1,16 @@
 """Injects one random fault per seed, and records what people are notified of."""
 
 import json
+import os
 import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
+from datetime import datetime
 from pathlib import Path
 from random import Random
+from typing import Any
 
 from lab import runner
 from lab.attempts import Attempt
@@ -16,10 +19,11 @@ from lab.report import Report
 from lab.sandbox import LOGS
 from lab.world import World
 from long.incidents import verdicts
+from long.incidents.judge import waiting_time
 from long.incidents.kinds import KINDS, Kind
 
 FILE_NAME = "seed.json"
-JOBS = len(KINDS)  # a seed mostly waits
+JOBS = 11  # the long kinds, which come first, run concurrently
 START_PAUSE = 8  # starting a cluster takes much more CPU time than running it
 HEALTHY_SECONDS = 60  # the daemon compares each member with its own past
 # A shorter `for` would notify people of blips, and before the daemon has its usual evidence.
@@ -33,6 +37,22 @@ def _summarize(attempts: list[Attempt]) -> dict[str, float]:
     seconds = sorted(each.ended - each.sent for each in attempts) or [0.0]
     failed = sum(bool(each.error) for each in attempts)
     return {"writes": len(attempts), "failed": failed, "p90": seconds[len(seconds) * 9 // 10]}
+
+
+def _list_firing(delivered: list[Any]) -> list[Any]:
+    """Marks the alerts that ended so soon that their real `for` would have kept them pending."""
+    brief = set()
+    for each in delivered:
+        if each["status"] == "resolved":
+            real = waiting_time((each["labels"]["alertname"], each["labels"]["severity"]))
+            start, end = (datetime.fromisoformat(each[key]) for key in ("startsAt", "endsAt"))
+            if (end - start).total_seconds() < real - max(real // SPEEDUP, SHORTEST_FOR):
+                brief.add((each["fingerprint"], each["startsAt"]))
+    return [
+        each | {"is_brief": (each["fingerprint"], each["startsAt"]) in brief}
+        for each in delivered
+        if each["status"] == "firing"
+    ]
 
 
 @dataclass(frozen=True)
@@ -92,13 +112,14 @@ class Seed(runner.Scenario):
                 "role": "follower" if rank else "leader",
                 "began": began,
                 "members": members,
-                "alerts": world.monitoring.delivered,
+                "alerts": _list_firing(world.monitoring.delivered),
             }
             (LOGS / FILE_NAME).write_text(json.dumps(record, indent=1))
 
 
 def play_all(seeds: Sequence[runner.Scenario], binary: Path | None, jobs: int | None) -> list[Path]:
     """Returns the log directories, which are always kept."""
+    os.environ.setdefault("GOMAXPROCS", "1")  # the idle threads of dozens of servers add up
     with ThreadPoolExecutor(jobs or JOBS) as pool:
         runs = []
         for seed in seeds:

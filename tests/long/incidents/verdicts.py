@@ -14,7 +14,7 @@ CAUSES = {
     "network": r"network|bandwidth|packet loss",
     "space": r"disk space|disk is full",
     "disk": r"\bdisks?\b|I/O|(commit|WAL write) is",
-    "cpu": r"\bCPU\b(?! (time|seconds|use))",
+    "cpu": r"\bCPU\b(?! (time|seconds|use|core))",
     "memory": r"\bOOM\b|memory is low|out of memory",
     "defragmentation": r"defragmentation is|defragmenting",
     "watches": r"leaks watch|watchers are",
@@ -27,10 +27,12 @@ CAUSES = {
 }
 # Advice says where to look. It can blame a member, but is neither a cause nor a fact.
 IMPERATIVE = re.compile(
-    r"((and|then|or|if [^,]*,) )*"
+    r"((and|then|or|otherwise|if [^,]*,) )*"
     r"(check|run|look|search|find|raise|set|wait|compare|count|start|stop|move|enable|list)\b",
     re.IGNORECASE,
 )
+# A condition, or a remark on what is unknown, asserts nothing.
+NEUTRAL = re.compile(r"^(if|unless) |not (been |yet )*(judged|checked)|cannot fire", re.IGNORECASE)
 SLOW_WRITE_SECONDS = 0.1
 
 
@@ -39,6 +41,7 @@ class Verdict:
     title: str
     is_felt: bool
     texts: list[str] = field(default_factory=list)
+    ignored: set[str] = field(default_factory=set)
     blames: set[str] = field(default_factory=set)
     false_causes: set[str] = field(default_factory=set)
     fact: str | None = None
@@ -56,7 +59,7 @@ class Verdict:
             lines.append("MISS: no notification has both the member and the fact")
         else:
             lines.append("MISS: no notification" if self.is_felt else "neither felt nor notified")
-        return "\n  ".join([self.title, *lines, *self.texts])
+        return "\n  ".join([self.title, *lines, *self.texts, *sorted(self.ignored)])
 
 
 def _find_members(text: str) -> set[str]:
@@ -78,7 +81,7 @@ def _is_false(clause: str, kind: Kind) -> bool:
     """Whether the clause offers causes, and the true one is not among them."""
     offered = {
         next((name for name, words in CAUSES.items() if re.search(words, phrase)), None)
-        for phrase in re.split(r",| or ", clause)
+        for phrase in re.split(r",| or | and ", clause)
     } - {None}
     return bool(offered) and offered.isdisjoint(kind.causes.split())
 
@@ -103,12 +106,15 @@ def _judge_alert(verdict: Verdict, alert: Any, record: Any) -> None:
     if any(each.endswith(line) for each in verdict.texts):
         return
     seconds = alert["time"] - record["began"]
+    if alert["is_brief"]:
+        verdict.ignored.add(f"ignored, as it ended within its real `for`: {line}")
+        return
     verdict.texts.append(f"> {seconds:.0f} s, {line}")
     for name, each in record["members"].items():
         text = re.sub(rf"\b({'|'.join(map(re.escape, each['aliases']))})\b", name, text)
     facts, clauses = _split(text)
     advice = [each for each in clauses if IMPERATIVE.match(each)]
-    statements = [each for each in clauses if each not in advice]
+    statements = [each for each in clauses if each not in advice and not NEUTRAL.search(each)]
     faulty = {member} if seconds >= 0 else set()
     places = _find_blame(labels, text.splitlines()[0], text, advice)
     blames = {each for each in places if (named := _find_members(each)) and not named & faulty}

@@ -15,10 +15,8 @@ def _judge(kind: str, *texts: tuple[str, str], failed: int = 1, **labels: str) -
         f"m{n}": {"aliases": [f"10.77.0.1{n}"], "before": writes, "during": writes} for n in "123"
     }
     labels |= {"alertname": "Etcd", "severity": "warning"}
-    alerts = [
-        {"time": 1, "labels": labels, "annotations": {"summary": summary, "description": text}}
-        for summary, text in texts
-    ]
+    alert = {"time": 1, "labels": labels, "is_brief": False}
+    alerts = [alert | {"annotations": {"summary": one, "description": two}} for one, two in texts]
     seed = {"seed": 1, "kind": kind, "strength": 1, "member": "m3", "role": "follower", "began": 0}
     return judge(seed | {"members": members, "alerts": alerts})
 
