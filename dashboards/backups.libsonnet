@@ -4,20 +4,34 @@ local duration = import '../alerts/duration.libsonnet';
 local q = import 'queries.libsonnet';
 
 function(c, b, p)
-  local newest = q.max('backup_last_success_timestamp_seconds');
-  local age = 'time() - (%s > 0)' % newest;
-  local maxAge = duration.seconds(c.backup.maxAge);
-  local share = q.backupShare(maxAge);
+  local newest = q.newestBackup;
+  local overdue = q.backupOverdue(duration.seconds(c.backup.maxAge));
   local drill = q.min('drill_last_result');
   local restoreShare = '%s / (%s > 0)' % [q.max('drill_last_duration_seconds'), q.max('drill_objective_seconds')];
   local behind = '%s - ignoring (destination) group_right () (%s > 0)' % [newest, q.max('backup_copy_last_success_timestamp_seconds')];
   local covered = q.max('archive_covered_timestamp_seconds');
   local archiveBehind = 'clamp_min(time() - (%s > 0), 0)' % covered;
   local archiveCopyBehind = 'clamp_min(time() - (%s > 0), 0)' % q.max('archive_copy_covered_timestamp_seconds');
+  local hasDestination = q.of('backup_copy_pending');
+  local noDestination = 'count(%s) unless count(%s)' % [newest, hasDestination];
+  local noDestinationText = p.mappings([[-1, 'no destination', 'gray']]);
+  local neverCopied = q.max('backup_copy_last_success_timestamp_seconds') + ' == 0';
+  local failingCopies = 'min without () (%s) == 0' % q.of('backup_copy_up');
+
+  // The first backup usually ends before the first scrape, so the counters never show an increase for it.
+  // The timestamps do show it.
+  local recent(timestamp) = '(0 * (time() - %s < 300) + 1)' % timestamp;
+  local increased(counter) = 'sum without () (increase(%s[5m])) > 0' % q.of(counter);
+  local attempted = q.max('backup_last_attempt_timestamp_seconds');
+  local succeeded = '%s or %s' % [increased('backup_successes_total'), recent(newest)];
+  local failed = '%s or ignoring (stage) (%s and %s > %s unless %s > 0)'
+                 % [increased('backup_failures_total'), recent(attempted), attempted, newest, q.max('backup_in_progress')];
+  local skipped = increased('backup_runs_skipped_total');
+  local meanStage(total) = 'sum without (etcd_cluster) (%s) / sum without (etcd_cluster) (%s)'
+                           % [total % q.of('backup_stage_duration_seconds_' + part) for part in ['sum', 'count']];
   local bad = p.thresholds([[1, 'red']]);
   local warn = p.thresholds([[1, 'orange']]);
   local quiet(steps) = p.thresholds(steps, 'transparent');
-  local ageSteps = [[0.8, 'orange'], [1, 'red']];
   local proofs = [[0, 'bytes', 'orange'], [1, 'pages', 'orange'], [2, 'records', 'transparent'], [3, 'quorum', 'transparent']];
 
   b.board(
@@ -58,8 +72,8 @@ function(c, b, p)
         ),
         p.stat(
           'Overdue',
-          'Clusters whose newest backup is older than their objective (%s if none is configured).' % c.backup.maxAge,
-          [p.query(q.orZero('count((%s) > 1)' % share))],
+          'Clusters whose newest backup is older than their objective or schedule allows (%s without either).' % c.backup.maxAge,
+          [p.query(q.orZero('sum(%s)' % overdue))],
           thresholds=bad
         ),
         p.stat(
@@ -73,14 +87,16 @@ function(c, b, p)
         p.stat(
           'Copies failing',
           'Destinations whose last upload failed. See the etcd-warden log for the cause.',
-          [p.query(q.orZero('count(min without () (%s) == 0)' % q.of('backup_copy_up')))],
+          [p.query('count(%s) or %s or %s' % [failingCopies, q.when(hasDestination, 0), q.when(noDestination, -1)])],
+          mappings=noDestinationText,
           thresholds=warn
         ),
         p.stat(
           'Failed drills',
           'Clusters whose last restore drill failed. etcd-warden drill --history prints the step and the reason.',
-          [p.query(q.orZero('count(%s == 0)' % drill))],
-          thresholds=warn
+          [p.query('sum(1 - %s)' % drill)],
+          thresholds=warn,
+          empty='no result'
         ),
         p.stat(
           'Unusable',
@@ -104,10 +120,10 @@ function(c, b, p)
       p.row('Clusters', [
         p.table(
           'Clusters',
-          'Oldest backups first. Of objective: age as a percentage of the allowed maximum. At risk: revisions not yet backed up. Restore time: last drill duration as a percentage of its objective.',
+          'Oldest backups first. Overdue: older than the objective or schedule allows. At risk: revisions not yet backed up. Restore time: last drill duration as a percentage of its objective.',
           [
-            p.now(share),
-            p.now(age),
+            p.now(overdue),
+            p.now(q.backupAge),
             p.now(q.max('backup_revisions_at_risk')),
             p.now(q.min('backup_verification_level')),
             p.now(drill),
@@ -123,12 +139,12 @@ function(c, b, p)
           'etcd_cluster',
           [
             { field: 'etcd_cluster', name: 'Cluster', width: 180 },
-            { field: 'Value #A', name: 'Of objective', unit: 'percentunit', decimals: 0, thresholds: quiet(ageSteps) },
             { field: 'Value #B', name: 'Age', unit: 's', decimals: 0 },
+            { field: 'Value #A', name: 'Overdue', mappings: [[0, 'no', 'transparent'], [1, 'yes', 'red']], thresholds: quiet([[1, 'red']]) },
             { field: 'Value #C', name: 'At risk' },
             { field: 'Value #D', name: 'Verified', mappings: proofs, thresholds: p.thresholds([[c.backup.level, 'transparent']], 'orange') },
             { field: 'Value #E', name: 'Last drill', mappings: [[0, 'failed', 'orange'], [1, 'ok', 'transparent']], thresholds: p.thresholds([[1, 'transparent']], 'orange') },
-            { field: 'Value #F', name: 'Restore time', unit: 'percentunit', decimals: 0, thresholds: quiet(ageSteps) },
+            { field: 'Value #F', name: 'Restore time', unit: 'percentunit', decimals: 0, thresholds: quiet([[0.8, 'orange'], [1, 'red']]) },
             { field: 'Value #G', name: 'Next in', unit: 's', decimals: 0 },
             { field: 'Value #H', name: 'Backups' },
             { field: 'Value #I', name: 'Oldest', unit: 's', decimals: 0 },
@@ -138,44 +154,38 @@ function(c, b, p)
             { field: 'Value #M', name: 'Pinned' },
           ],
           height=8,
-          first='Of objective'
+          first='Age'
         ),
       ]),
       p.row('Backups', [
         p.lines(
-          'Age vs. objective',
-          'Age of the latest backup (top ten clusters). A backup is overdue above 100%.',
-          [p.query('topk(10, %s)' % share, '{{etcd_cluster}}')],
-          unit='percentunit',
-          softMax=1,
-          thresholds=p.thresholds([[1, 'red']])
+          'Backup age',
+          'Age of the newest backup (top ten clusters).',
+          [p.query('topk(10, %s)' % q.backupAge, '{{etcd_cluster}}')],
+          unit='s',
+          empty='no backup'
         ),
         p.events(
           'Results',
-          'Backups per five minutes by result. A scheduled backup is skipped if etcd-warden was down or the previous one was still queued.',
+          'Backups in the preceding five minutes. A run that found no changes counts as a success. A scheduled backup is skipped if etcd-warden was down or the previous one was still queued.',
           [
-            p.query('sum(increase(%s[5m])) > 0' % q.of('backup_successes_total'), 'succeeded'),
-            p.query('sum(increase(%s[5m])) > 0' % q.of('backup_failures_total'), 'failed'),
-            p.query('sum(increase(%s[5m])) > 0' % q.of('backup_runs_skipped_total'), 'skipped'),
+            p.query('sum(%s)' % succeeded, 'succeeded'),
+            p.query('sum(%s)' % failed, 'failed'),
+            p.query('sum(%s)' % skipped, 'skipped'),
+            p.fallback(std.join(' or ', [succeeded, failed, skipped]), 'idle', newest),
           ],
-          colors={ succeeded: 'green', failed: 'red', skipped: 'orange' }
+          colors={ succeeded: 'green', failed: 'red', skipped: 'orange', idle: 'gray' }
         ),
         p.events(
           'Failures by stage',
           'connect, auth: etcd was unreachable or rejected the user. stream: the transfer was interrupted. write: local disk error. verify: corrupt data. upload, prune: failures after the backup.',
-          [p.query('sum without () (increase(%s[5m])) > 0' % q.of('backup_failures_total'), '{{etcd_cluster}} {{stage}}')]
+          p.queryOr(failed, '{{etcd_cluster}} {{stage}}', 'none', newest)
         ),
         p.lines(
-          'Stage duration, p90',
-          'Duration of each stage, for the backups of the last six hours.',
-          [
-            p.query(
-              'histogram_quantile(0.9, sum without (etcd_cluster) (increase(%s[6h]))) > 0' % q.of('backup_stage_duration_seconds_bucket'),
-              '{{stage}}'
-            ),
-          ],
-          unit='s',
-          empty='no backup in six hours'
+          'Stage duration',
+          'Mean duration of each stage in the last six hours. If Prometheus saw no backup in that time, the mean since etcd-warden started.',
+          p.queryOr('%s >= 0 or %s' % [meanStage('increase(%s[6h])'), meanStage('%s')], '{{stage}}', 'no backup since startup', newest),
+          unit='s'
         ),
         p.lines(
           'Latest backup size',
@@ -185,46 +195,40 @@ function(c, b, p)
         ),
         p.events(
           'Webhook decisions',
-          'Webhook decisions. capped, rejected and truncated mean that an alert failed to trigger a backup.',
-          [
-            p.query(
-              'sum without (etcd_cluster) (increase(etcdwarden_webhook_decisions_total{%s, decision!="heartbeat"}[5m])) > 0' % q.scrape,
-              '{{decision}}'
-            ),
-          ]
+          'Decisions in the preceding five minutes. capped, rejected and truncated mean that an alert failed to trigger a backup.',
+          p.queryOr(
+            'sum without (etcd_cluster) (increase(etcdwarden_webhook_decisions_total{%s, decision!="heartbeat"}[5m])) > 0' % q.scrape,
+            '{{decision}}',
+            'none',
+            'etcdwarden_exporter_build_info{%s}' % q.scrape
+          )
         ),
       ]),
       p.row('Copies and restore drills', [
         p.timeline(
           'Failing destinations',
           'Destinations whose last upload failed.',
-          [
-            p.query(
-              'min without () (%s) == 0' % q.of('backup_copy_up'),
-              '{{etcd_cluster}}: {{destination}}'
-            ),
-          ],
-          [[0, 'fails', 'red']],
-          width=8,
-          height=8,
-          empty='no failure'
-        ),
-        p.lines(
-          'Off-site copy lag',
-          'Time between the latest backup and the latest off-site copy. This data is at risk if the host is lost.',
-          [p.query('topk(10, %s)' % behind, '{{etcd_cluster}}: {{destination}}')],
-          unit='s',
-          min=null,
-          empty='no copy'
+          p.queryOr(failingCopies, '{{etcd_cluster}}: {{destination}}', 'no failure', hasDestination, -1)
+          + [p.fallback(hasDestination, 'no destination', newest, -2)],
+          [[-2, 'not configured', 'gray'], [-1, 'ok', 'green'], [0, 'fails', 'red']],
+          width=12
         ),
         p.timeline(
           'Failed drills over time',
           'Clusters whose last drill failed. A drill starts a real etcd on a restored backup and compares its data with the backup.',
-          [p.query(drill + ' == 0', '{{etcd_cluster}}')],
-          [[0, 'failed', 'red']],
-          width=8,
-          height=8,
-          empty='no failure'
+          p.queryOr(drill + ' == 0', '{{etcd_cluster}}', 'no failure', drill, -1) + [p.fallback(drill, 'no result', newest, -2)],
+          [[-2, 'not tested', 'gray'], [-1, 'ok', 'green'], [0, 'failed', 'red']],
+          width=12
+        ),
+        p.stat(
+          'Off-site copy lag',
+          'Longest time between the latest backup and the latest copy at a destination. This data is at risk if the host is lost.',
+          [p.query('%s or clamp_min(max(%s), 0) or %s' % [q.when(neverCopied, -2), behind, q.when(noDestination, -1)])],
+          unit='s',
+          decimals=0,
+          width=6,
+          mappings=noDestinationText + p.mappings([[-2, 'no copy yet', 'orange']]),
+          empty='no copy'
         ),
         p.stat(
           'Time since the last heartbeat',
@@ -232,7 +236,7 @@ function(c, b, p)
           [p.query('time() - min(max without () (etcdwarden_webhook_last_heartbeat_timestamp_seconds{%s}) > 0)' % q.scrape)],
           unit='s',
           decimals=0,
-          width=8,
+          width=6,
           thresholds=p.thresholds([[duration.seconds(c.heartbeat), 'red']]),
           empty='no heartbeat'
         ),
@@ -242,14 +246,14 @@ function(c, b, p)
           [p.query('max(time() - (%s > 0))' % q.max('drill_last_success_timestamp_seconds'))],
           unit='s',
           decimals=0,
-          width=8,
-          empty='no drill'
+          width=6,
+          empty='none yet'
         ),
         p.stat(
           'Jobs waiting',
           'Requested backups that have not started.',
           [p.query('sum(etcdwarden_webhook_queue_depth{%s})' % q.scrape)],
-          width=8,
+          width=6,
           thresholds=p.thresholds([[5, 'orange']])
         ),
       ]),
@@ -288,6 +292,7 @@ function(c, b, p)
             p.query('topk(10, %s)' % archiveCopyBehind, '{{etcd_cluster}}: {{destination}}'),
           ],
           unit='s',
+          width=10,
           empty='no archive'
         ),
         p.lines(
@@ -295,12 +300,17 @@ function(c, b, p)
           'Compressed changes in the backup directories, without the backups.',
           [p.query('topk(10, %s)' % q.max('archive_stored_bytes'), '{{etcd_cluster}}')],
           unit='bytes',
+          width=10,
           empty='no archive'
         ),
-        p.lines(
+        p.stat(
           'Segments pending upload',
-          'Each segment holds about ten seconds of changes. Pending segments are at risk if the host is lost.',
-          [p.query('topk(10, %s)' % q.max('archive_copy_pending'), '{{etcd_cluster}}: {{destination}}')],
+          'For the destination that is furthest behind. Each segment holds about ten seconds of changes. Pending segments are at risk if the host is lost.',
+          [p.query('max(%s) or %s' % [q.of('archive_copy_pending'), q.when(q.of('archive_following'), -1)])],
+          width=4,
+          height=8,
+          thresholds=p.thresholds([[c.archive.pending, 'orange']]),
+          mappings=noDestinationText,
           empty='no archive'
         ),
       ]),

@@ -1,6 +1,5 @@
 // One cluster: its members, what they have in common, and where they differ.
 local duration = import '../alerts/duration.libsonnet';
-local text = import '../alerts/text.libsonnet';
 local q = import 'queries.libsonnet';
 
 function(c, b, p)
@@ -8,16 +7,42 @@ function(c, b, p)
   local member(metric) = p.query(q.member(metric), q.memberLegend);
   local quotaSteps = p.thresholds([[c.quota.high, 'orange'], [c.quota.critical, 'red']]);
   local used = '%s / (%s > 0)' % [q.max('member_db_bytes'), q.max('member_quota_bytes')];
-  // Seconds until the straight line through the data in use meets the quota.
-  local full = |||
-    min((%(quota)s - %(inUse)s)
-    / (max without () (deriv(%(series)s[%(window)s])) > 0))
-  ||| % {
-    quota: q.max('member_quota_bytes'),
-    inUse: q.max('member_db_in_use_bytes'),
-    series: q.of('member_db_in_use_bytes'),
-    window: c.quota.projectedWindow,
+  local finding(alerts) = q.of('finding', 'alert=~"%s", level=~"warning|critical"' % alerts);
+  // Seconds until the trend of the data in use meets the quota. The guards are those of EtcdQuotaProjected:
+  // without them, one burst of writes turns a nearly empty database red.
+  local inUse = q.of('member_db_in_use_bytes');
+  local history = 'max without () (last_over_time(%(series)s[%(half)ds] offset %(half)ds))' % {
+    series: inUse,
+    half: duration.seconds(c.quota.projectedWindow) / 2,
   };
+  local growth(window) = '(max without () (deriv(%s[%s])) > 0)' % [inUse, window];
+  local forecast = 'min(clamp_min(%s - %s, 0) / %s and %s and %s and %s > %g)' % [
+    q.max('member_quota_bytes'),
+    q.max('member_db_in_use_bytes'),
+    growth(c.quota.projectedWindow),
+    growth('1h'),
+    history,
+    used,
+    c.quota.projectedFrom,
+  ];
+  local untilFull = [
+    q.when(q.of('member_alarm', 'alarm="NOSPACE"') + ' == 1', -1),
+    q.when(finding('EtcdDatabaseFilling'), -2),
+    forecast,
+    q.when('max(%s) <= %g' % [used, c.quota.projectedFrom], -3),
+    q.when('%s and %s' % [used, history], -4),
+    q.when(used, -5),
+  ];
+  // Without `hashkv`, the members' hashes are still compared with each backup. A quarantined backup may have failed that.
+  local confirmedBackup = '%s and %s == 3 unless %s > 0' % [q.newestBackup, q.max('backup_verification_level'), q.max('backup_quarantined')];
+  local lastComparison = '%s > 0' % q.max('hashkv_last_success_timestamp_seconds');
+  local consistency = [
+    q.when('%s > 0 or %s' % [q.max('hashkv_mismatched_members'), finding('EtcdHashMismatch|EtcdRevisionDivergence|EtcdAlarmCorrupt')], 0),
+    q.when(lastComparison, 1),
+    q.when(confirmedBackup, 2),
+  ];
+  local failures = 'rate(%s[$__rate_interval]) > 0' % q.of('rpc_failures_total');
+  local archived = q.of('archive_following') + ' == 1';
   local level(name) = q.max('finding', 'member_id, level, alert', 'level="%s"' % name);
   local findings = '2 * %s or %s or 0 * %s' % [level('critical'), level('warning'), level('unknown')];
   local yesNo = [[0, 'no', 'transparent'], [1, 'yes', 'green']];
@@ -113,58 +138,68 @@ function(c, b, p)
         ),
         p.stat(
           'Time until full',
-          'Time until the quota is reached, if the data continues to grow as in the last %s. The estimate needs a few hours of history.' % c.quota.projectedWindow,
-          [p.query(text.content(full))],
+          'Time until the quota is reached, if the data continues to grow as in the last %s. There is no forecast below %d%% of the quota, or without a few hours of history.'
+          % [c.quota.projectedWindow, 100 * c.quota.projectedFrom],
+          [p.query(std.join('\nor ', untilFull))],
           unit='s',
           decimals=0,
           thresholds=p.thresholds([[duration.seconds(c.quota.projectedAhead), 'orange'], [7 * 86400, 'green']], 'red'),
-          empty='no growth'
+          mappings=p.mappings([[-1, 'full', 'red'], [-2, 'filling fast', 'orange'], [-3, 'ample space', 'green'], [-4, 'no growth', 'green'], [-5, 'too early to tell', 'gray']]),
+          empty='quota unknown'
         ),
         p.stat(
           'Backup age',
-          'Age of the newest backup as a share of the objective (%s if none is configured). Above 100%% the backup is overdue.' % c.backup.maxAge,
-          [p.query(q.backupShare(duration.seconds(c.backup.maxAge)))],
-          unit='percentunit',
+          'Age of the newest backup.',
+          [p.query(q.backupAge)],
+          unit='s',
           decimals=0,
-          thresholds=p.thresholds([[0.8, 'orange'], [1, 'red']]),
           empty='no backup'
         ),
         p.stat(
-          'Member conflicts',
-          'Conflicting member lists and cluster IDs. If this stays above 0, a member missed a change or an endpoint belongs to another cluster.',
-          [
-            p.query('%s + %s - 2' % [
-              q.max('cluster_distinct_member_lists'),
-              q.max('cluster_distinct_cluster_ids'),
-            ]),
-          ],
-          thresholds=bad
+          'Backup status',
+          'A backup is overdue if it is older than the objective or the schedule allows (%s without either).' % c.backup.maxAge,
+          [p.query('%s or (%s == 0) + 2' % [q.backupOverdue(duration.seconds(c.backup.maxAge)), q.newestBackup])],
+          mappings=p.mappings([[0, 'on time', 'green'], [1, 'overdue', 'red'], [2, 'missing', 'red']]),
+          color='background',
+          empty='unknown'
         ),
-        p.timeline(
+        p.problems(
           'Incidents',
           'When each alert fired. The status page has the evidence for recent incidents.',
-          [p.query('max without () (%s)' % q.firing('etcd_cluster=~"$cluster"'), '{{alertname}} {{member}} {{severity}}')],
+          'max without () (%s)' % q.firing('etcd_cluster=~"$cluster"'),
+          '{{alertname}} {{member}} {{severity}}',
           [[1, 'firing', 'orange']],
-          height=5,
-          empty='no alert'
+          'no alert',
+          q.of('up'),
+          height=5
         ),
-        p.timeline(
+        p.problems(
           'Findings',
           'Diagnosed problems by member and cause. See the status page for details.',
-          [p.query(findings, '{{member}} {{cause}} {{peer}}')],
+          findings,
+          '{{member}} {{cause}} {{peer}}',
           [[0, 'not checked', 'blue'], [1, 'warning', 'orange'], [2, 'critical', 'red']],
-          width=14,
-          empty='no finding'
+          'no finding',
+          q.of('up'),
+          width=12
         ),
         p.lines(
-          'WAL fsync latency',
-          'Mean WAL fsync latency, which should stay below 10 ms. A gap means that the disk is hung or the cluster is idle.',
-          [member('member_wal_fsync_seconds')],
+          'Disk latency',
+          'Mean latency of WAL fsyncs and backend commits, which should stay below 10 ms and 25 ms. A gap means that the disk is hung or the cluster is idle.',
+          [
+            p.query(q.member('member_wal_fsync_seconds'), q.memberLegend + ' WAL fsync'),
+            p.query(q.member('member_backend_commit_seconds'), q.memberLegend + ' commit'),
+            p.fallback(
+              '%s or %s' % [q.of('member_wal_fsync_seconds'), q.of('member_backend_commit_seconds')],
+              'no fsyncs or commits',
+              q.of('cluster_member_metrics_complete') + ' == 1'
+            ),
+          ],
           unit='s',
-          width=10,
+          width=12,
           height=7,
           softMax=0.01,
-          empty='no writes or no member metrics'
+          empty='no member metrics'
         ),
       ]),
       p.row('Members', [
@@ -215,13 +250,15 @@ function(c, b, p)
           [[0, ' ', 'transparent'], [1, 'leads', 'blue']],
           width=8
         ),
-        p.timeline(
-          'Alarms',
+        p.problems(
+          'Alarm history',
           'NOSPACE blocks writes until space is reclaimed and the alarm is disarmed. CORRUPT means that members have inconsistent data.',
-          [p.query('(%s) > 0' % q.named(q.max('member_alarm'), ['alarm']), '{{alarm}} {{member}}')],
+          '(%s) > 0' % q.named(q.max('member_alarm'), ['alarm']),
+          '{{alarm}} {{member}}',
           [[1, 'raised', 'red']],
-          width=8,
-          empty='no alarm'
+          'no alarm',
+          q.of('member_alarm'),
+          width=8
         ),
       ]),
       p.row('Replication', [
@@ -231,7 +268,8 @@ function(c, b, p)
           [p.query(q.named(q.lag), q.memberLegend)],
           decimals=0,
           softMax=c.lag.entries,
-          thresholds=p.thresholds([[c.lag.entries, 'orange']])
+          thresholds=p.limits([c.lag.entries]),
+          width=12
         ),
         p.lines(
           'Writes per second',
@@ -241,26 +279,38 @@ function(c, b, p)
               'max without (member_id) (deriv(%s[$__rate_interval]))' % q.of('member_raft_index'),
               'entries per second'
             ),
-          ]
+          ],
+          width=12
         ),
         p.stat(
-          'Inconsistent members',
-          'Members that differed in the last consistency check, which compares all keys at one revision.',
-          [p.query(q.max('hashkv_mismatched_members'))],
+          'Member conflicts',
+          'Conflicting member lists and cluster IDs. If this stays above 0, a member missed a change or an endpoint belongs to another cluster.',
+          [
+            p.query('%s + %s - 2' % [
+              q.max('cluster_distinct_member_lists'),
+              q.max('cluster_distinct_cluster_ids'),
+            ]),
+          ],
           thresholds=bad,
-          width=4,
-          height=8,
-          empty='no consistency check'
+          width=8
+        ),
+        p.stat(
+          'Data consistency',
+          'Result of the last consistency check (hashkv), which compares all keys at one revision. Without that check: whether a quorum of members confirmed the hash of the newest backup.',
+          [p.query(std.join('\nor ', consistency))],
+          mappings=p.mappings([[0, 'members differ', 'red'], [1, 'members match', 'green'], [2, 'quorum matches', 'green']]),
+          color='background',
+          width=8,
+          empty='not confirmed'
         ),
         p.stat(
           'Last consistency check',
-          'Time since the members were compared.',
-          [p.query('time() - (%s > 0)' % q.max('hashkv_last_success_timestamp_seconds'))],
+          'Time since the members were compared (hashkv). Without that check: age of the newest backup, if a quorum confirmed its hash.',
+          [p.query('time() - (%s or (%s))' % [lastComparison, confirmedBackup])],
           unit='s',
           decimals=0,
-          width=4,
-          height=8,
-          empty='no consistency check'
+          width=8,
+          empty='unknown'
         ),
       ]),
       p.row('Space', [
@@ -270,7 +320,8 @@ function(c, b, p)
           [p.query(q.named('(%s)' % used), q.memberLegend)],
           unit='percentunit',
           max=1,
-          thresholds=quotaSteps,
+          width=10,
+          thresholds=p.limits([c.quota.high, c.quota.critical]),
           empty='quota unknown'
         ),
         p.lines(
@@ -282,42 +333,47 @@ function(c, b, p)
             p.query('min without (member_id) (%s)' % q.of('member_quota_bytes'), 'quota'),
           ],
           unit='bytes',
-          colors={ quota: 'red' }
+          width=10,
+          colors={ quota: 'orange' }
         ),
-        p.lines(
+        p.stat(
           'Days until a certificate expires',
-          'Earliest expiry by certificate type. TLS connections fail once a certificate expires.',
+          'Earliest expiry of the server, client and CA certificates. TLS connections fail once a certificate expires. Short-lived certificates count only when they are due for renewal.',
           [
-            p.query(
-              '(min without (etcd_endpoint) (%s) - time()) / 86400' % q.of('certificate_not_after_timestamp_seconds'),
-              '{{use}}'
-            ),
+            p.query('min(%s) or %s or %s' % [
+              q.certificateDays(c.certificate),
+              q.when(q.of('certificate_not_after_timestamp_seconds'), -1),
+              q.when('max(%s) == 0' % q.of('endpoint_tls'), -2),
+            ]),
           ],
           unit='none',
           decimals=0,
+          width=4,
+          height=8,
           thresholds=p.thresholds([[c.certificate.criticalDays, 'orange'], [c.certificate.warningDays, 'green']], 'red'),
-          empty='no TLS'
+          mappings=p.mappings([[-1, 'no renewal due', 'green'], [-2, 'no TLS', 'gray']]),
+          empty='unknown'
         ),
       ]),
       p.row('Database contents', [
         p.lines(
           'Largest resources',
           'Size in the latest backup, including old revisions. Non-Kubernetes keys appear as other unless listed in backup.named_prefixes.',
-          [p.query('topk(10, max without () (%s))' % q.of('backup_resource_bytes'), '{{resource}}')],
+          p.queryOr('topk(10, max without () (%s))' % q.of('backup_resource_bytes'), '{{resource}}', 'none recorded', q.newestBackup + ' > 0'),
           unit='bytes',
           empty='no backup'
         ),
         p.lines(
           'Written bytes by resource',
           'Write throughput seen by the archive. Run `etcd-warden keys top` for namespaces and keys.',
-          [p.query('topk(10, max without () (rate(%s[$__rate_interval])))' % q.of('archive_change_bytes_total'), '{{resource}}')],
+          p.queryOr('topk(10, max without () (rate(%s[$__rate_interval])))' % q.of('archive_change_bytes_total'), '{{resource}}', 'none', archived),
           unit='Bps',
           empty='no archive'
         ),
         p.lines(
           'Deletions per second',
           'Deleted keys by resource. `etcd-warden keys history --deleted` groups them into incidents.',
-          [p.query('topk(10, max without (operation) (rate(%s[$__rate_interval])))' % q.of('archive_changes_total', 'operation="delete"'), '{{resource}}')],
+          p.queryOr('topk(10, max without (operation) (rate(%s[$__rate_interval])))' % q.of('archive_changes_total', 'operation="delete"'), '{{resource}}', 'none', archived),
           empty='no archive'
         ),
       ]),
@@ -349,33 +405,25 @@ function(c, b, p)
       p.row('Requests from etcd-warden', [
         p.lines(
           'RPC latency',
-          'Status RPC latency per endpoint. This call does not read from disk.',
-          [
-            p.query(
-              'max without () (%s)' % q.of('endpoint_rpc_duration_seconds', 'rpc="status"'),
-              '{{etcd_endpoint}}'
-            ),
-          ],
+          'Status RPC latency per member. This call does not read from disk.',
+          [p.query(q.probeLatency('status'), q.memberLegend)],
           unit='s'
         ),
         p.lines(
-          'Failed calls',
-          'Failed RPCs by endpoint and reason. unauthenticated and permission_denied mean that etcd is up but rejects the user.',
+          'Failed RPCs',
+          'Failed RPCs by member and reason. unauthenticated and permission_denied mean that etcd is up but rejects the user.',
           [
-            p.query(
-              'sum without (rpc) (rate(%s[$__rate_interval])) > 0' % q.of('rpc_failures_total'),
-              '{{etcd_endpoint}} {{reason}}'
-            ),
+            p.query('sum without (rpc, etcd_endpoint) (%s)' % q.withEndpointName(failures), '{{member}} {{reason}}'),
+            p.fallback(failures, 'none', q.of('up')),
           ],
           unit='ops',
           draw='bars',
-          stack=true,
-          empty='none'
+          stack=true
         ),
         p.timeline(
           'Endpoints',
-          'Whether each endpoint responded before the scrape timeout.',
-          [p.query('max without () (%s)' % q.of('endpoint_up'), '{{etcd_endpoint}}')],
+          'Whether each endpoint responded before the scrape timeout. An endpoint is shown by its URL until its member is known.',
+          [p.query('max without () (%s)' % q.withEndpointName(q.of('endpoint_up')), q.memberLegend)],
           [[0, 'down', 'red'], [1, 'up', 'green']],
           width=8,
           height=8

@@ -1,4 +1,5 @@
 // The boards, by the names of their files.
+local fallbacks = import 'fallbacks.libsonnet';
 local boards = {
   fleet: import 'fleet.libsonnet',
   cluster: import 'cluster.libsonnet',
@@ -7,7 +8,7 @@ local boards = {
 };
 local files(config, board, panels) = {
   local sites = (import 'sites.libsonnet')(config),
-  ['etcd-warden-%s.json' % name]: boards[name](config, sites.board(board), sites.panels(panels))
+  ['etcd-warden-%s.json' % name]: boards[name](config, sites.board(board), sites.panels(panels) + fallbacks)
   for name in std.objectFields(boards)
 };
 

@@ -7,6 +7,9 @@ function(c, b, p)
   // process_* of etcd-warden, and of nobody else whom the job variable lets through.
   local process(metric) = '%s{%s} and on (job, instance) %s' % [metric, q.scrape, of('exporter_build_info')];
   local processRate(metric) = 'rate(%s{%s}[$__rate_interval]) and on (job, instance) %s' % [metric, q.scrape, of('exporter_build_info')];
+  local running = of('exporter_build_info');
+  local rejected = rate('exporter_scrapes_rejected_total') + ' > 0';
+  local shared = 'sum(rate(%s[$__rate_interval])) > 0' % of('exporter_scrapes_coalesced_total');
 
   b.board(
     c,
@@ -80,33 +83,27 @@ function(c, b, p)
           ],
           unit='percentunit',
           max=1,
-          thresholds=p.thresholds([[c.scrapeBudget, 'orange']])
+          thresholds=p.limits([c.scrapeBudget])
         ),
         p.lines(
           'Failed calls',
           'timeout, connect: network problem or member down. tls: certificate problem. unauthenticated, permission_denied: etcd rejected the user.',
-          [
-            p.query(
-              rate('rpc_failures_total', 'etcd_endpoint, rpc') + ' > 0',
-              '{{etcd_cluster}} {{reason}}'
-            ),
-          ],
+          p.queryOr(rate('rpc_failures_total', 'etcd_endpoint, rpc') + ' > 0', '{{etcd_cluster}} {{reason}}', 'none', running),
           unit='ops',
           draw='bars',
-          stack=true,
-          empty='none'
+          stack=true
         ),
         p.lines(
           'Rejected and shared scrapes',
           'shared: reused a concurrent scrape. overload: exceeded scrape.max_concurrent. Other reasons indicate an unknown or forbidden target.',
           [
-            p.query(rate('exporter_scrapes_rejected_total') + ' > 0', '{{reason}}'),
-            p.query('sum(rate(%s[$__rate_interval])) > 0' % of('exporter_scrapes_coalesced_total'), 'shared'),
+            p.query(rejected, '{{reason}}'),
+            p.query(shared, 'shared'),
+            p.fallback('%s or %s' % [rejected, shared], 'none', running),
           ],
           unit='ops',
           draw='bars',
-          stack=true,
-          empty='none'
+          stack=true
         ),
         p.lines(
           'Connections to etcd',
@@ -129,9 +126,8 @@ function(c, b, p)
         p.lines(
           'Logins to etcd',
           'Each login writes a Raft entry. Logins should be rare, because tokens are reused until etcd rejects them.',
-          [p.query(rate('auth_token_refreshes_total') + ' > 0', '{{etcd_cluster}}')],
-          unit='ops',
-          empty='none'
+          p.queryOr(rate('auth_token_refreshes_total') + ' > 0', '{{etcd_cluster}}', 'none', running),
+          unit='ops'
         ),
       ]),
       p.row('HTTP and process', [

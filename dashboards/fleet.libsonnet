@@ -3,18 +3,7 @@ local duration = import '../alerts/duration.libsonnet';
 local q = import 'queries.libsonnet';
 
 function(c, b, p)
-  local maxAge = duration.seconds(c.backup.maxAge);
-  // Leaves out short-lived certificates until they are due for renewal, or they would always be red.
-  local days = |||
-    min without (etcd_endpoint, use) (%(left)s unless (
-      %(left)s < %(warning)d unless %(left)s < %(share)g * %(lifetime)s and ignoring (etcd_endpoint, use) %(lifetime)s
-    )) / 86400
-  ||| % {
-    left: '%s - time()' % q.of('certificate_not_after_timestamp_seconds'),
-    lifetime: q.of('certificate_lifetime_seconds'),
-    warning: c.certificate.warningDays * 86400,
-    share: c.certificate.warningShare,
-  };
+  local overdue = q.backupOverdue(duration.seconds(c.backup.maxAge));
   // One row for each cluster, also while two members hold themselves to be its leader.
   local leader = 'topk without (member) (1, max without (member_id) (%s == 1))' % q.member('member_is_leader');
   // The version of most members: during an upgrade there are two.
@@ -40,7 +29,8 @@ function(c, b, p)
     { field: 'Value #K', name: 'Maintenance', unit: 's', decimals: 0, thresholds: quiet([[1, 'blue']]) },
     { field: 'Value #D', name: 'Alarms', thresholds: quiet([[1, 'red']]) },
     { field: 'Value #E', name: 'Quota used', unit: 'percentunit', decimals: 0, thresholds: quiet([[c.quota.high, 'orange'], [c.quota.critical, 'red']]) },
-    { field: 'Value #F', name: 'Backup age', unit: 'percentunit', decimals: 0, thresholds: quiet([[0.8, 'orange'], [1, 'red']]) },
+    { field: 'Value #F', name: 'Backup age', unit: 's', decimals: 0 },
+    { field: 'Value #L', name: 'Overdue', mappings: [[0, 'no', 'transparent'], [1, 'yes', 'red']], thresholds: quiet([[1, 'red']]) },
     {
       field: 'Value #G',
       name: 'Last drill',
@@ -125,13 +115,8 @@ function(c, b, p)
         ),
         p.stat(
           'Backups overdue',
-          'Clusters whose newest backup is older than their objective (%s if none is configured), or that have no backup.' % c.backup.maxAge,
-          [
-            p.query(count('(%s) > 1 or %s == 0' % [
-              q.backupShare(maxAge),
-              q.max('backup_last_success_timestamp_seconds'),
-            ])),
-          ],
+          'Clusters that have no backup, or whose newest backup is older than their objective or schedule allows (%s without either).' % c.backup.maxAge,
+          [p.query(count('(%s) == 1 or %s == 0' % [overdue, q.newestBackup]))],
           thresholds=bad
         ),
         p.stat(
@@ -143,19 +128,20 @@ function(c, b, p)
       p.row('Clusters', [
         p.table(
           'Clusters',
-          'Clusters with firing alerts come first. Tolerance: member failures the cluster can survive. Maintenance: time left in the window. Backup age: percentage of the objective. Lag: Raft entries pending on the slowest member. Click a cluster for details.',
+          'Clusters with firing alerts come first. Tolerance: member failures the cluster can survive. Maintenance: time left in the window. Overdue: the newest backup is older than the objective or schedule allows. Lag: Raft entries pending on the slowest member. Click a cluster for details.',
           [
             p.now(version),
             p.now(firing),
             p.now(q.tolerated),
             p.now('sum without (member_id) (%s)' % q.max('member_alarm', 'alarm')),
             p.now(q.quotaShare),
-            p.now(q.backupShare(maxAge)),
+            p.now(q.backupAge),
             p.now(q.min('drill_last_result')),
-            p.now(days),
+            p.now(q.certificateDays(c.certificate)),
             p.now('max without (member_id) (%s)' % q.lag),
             p.now(leader),
             p.now('max without (member_id) %s' % q.maintenance),
+            p.now(overdue),
           ],
           'etcd_cluster',
           columns,
@@ -179,33 +165,30 @@ function(c, b, p)
           unit='percentunit',
           width=12,
           max=1,
-          thresholds=quotaSteps,
+          thresholds=p.limits([c.quota.high, c.quota.critical]),
           empty='quota unknown'
         ),
         p.lines(
-          'Backup age vs. objective',
-          'Age of the latest backup (top ten clusters). A backup is overdue above 100%.',
-          [p.query('topk(10, %s)' % q.backupShare(maxAge), '{{etcd_cluster}}')],
-          unit='percentunit',
+          'Backup age',
+          'Age of the newest backup (top ten clusters).',
+          [p.query('topk(10, %s)' % q.backupAge, '{{etcd_cluster}}')],
+          unit='s',
           width=12,
-          thresholds=p.thresholds([[1, 'red']]),
-          softMax=1
+          empty='no backup'
         ),
         p.events(
           'Elections',
-          'New Raft terms per five minutes (top ten clusters). Frequent elections indicate slow disks, network problems or CPU starvation.',
-          [p.query('topk(10, max without (member_id) (changes(%s[5m])) > 0)' % q.of('member_raft_term'), '{{etcd_cluster}}')],
+          'New Raft terms in the preceding five minutes (top ten clusters). Frequent elections indicate slow disks, network problems or CPU starvation.',
+          p.queryOr('topk(10, max without (member_id) (changes(%s[5m])) > 0)' % q.of('member_raft_term'), '{{etcd_cluster}}', 'none', q.of('member_raft_term')),
           width=12
         ),
         p.lines(
-          'Clusters without fault tolerance',
-          'Clusters with at least three voting members that cannot survive another failure. A negative value means quorum is lost.',
-          [p.query('(%s) < 1' % tolerance, '{{etcd_cluster}}')],
+          'Fault tolerance',
+          'Member failures that each cluster can survive (lowest ten clusters). A negative value means quorum is lost.',
+          [p.query('bottomk(10, %s)' % q.tolerated, '{{etcd_cluster}}')],
           width=12,
           min=null,
-          decimals=0,
-          thresholds=p.thresholds([[0, 'orange']], 'red'),
-          empty='none'
+          decimals=0
         ),
       ]),
     ]

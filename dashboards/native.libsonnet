@@ -24,58 +24,54 @@ function(b, p) {
     local n = c.native;
     local hiding = { repeat: 'native', repeatDirection: 'h' };
     local row(title, panels) = p.row(title, panels, collapsed=true, extra=hiding);
+    local scraped = q.native('etcd_server_has_leader');
+    local alone = 'sum without (role) (%s) == 1' % q.max('cluster_members');
+    local sendFailures = sum('etcd_network_peer_sent_failures_total') + ' > 0';
+    local link = '{{member}} to {{peer}}';
+    // The quantile is NaN while nothing is written.
+    local disk(histogram, idle) = p.queryOr(quantile(0.99, histogram) + ' >= 0', legend, idle, sum(histogram + '_count') + ' == 0');
     [
       row("Disk (etcd's own metrics)", [
         p.lines(
           'WAL fsync, p99',
           'WAL fsync latency, which should stay below 10 ms. Every write waits for a majority of members to sync.',
-          [p.query(quantile(0.99, 'etcd_disk_wal_fsync_duration_seconds'), legend)],
+          disk('etcd_disk_wal_fsync_duration_seconds', 'no fsyncs'),
           unit='s',
-          thresholds=p.thresholds([[n.fsyncSeconds.warning, 'orange'], [n.fsyncSeconds.critical, 'red']])
+          thresholds=p.limits([n.fsyncSeconds.warning, n.fsyncSeconds.critical])
         ),
         p.lines(
           'Backend commit, p99',
           'Backend commit latency, which should stay below 25 ms.',
-          [p.query(quantile(0.99, 'etcd_disk_backend_commit_duration_seconds'), legend)],
+          disk('etcd_disk_backend_commit_duration_seconds', 'no commits'),
           unit='s',
-          thresholds=p.thresholds([[n.commitSeconds, 'orange']])
+          thresholds=p.limits([n.commitSeconds])
         ),
         p.lines(
           'Slow applies',
           'Reads and applied entries that took longer than 100 ms.',
           [p.query(sum('etcd_server_slow_apply_total'), legend)],
           unit='ops',
-          thresholds=p.thresholds([[n.slowApplies, 'orange']])
+          thresholds=p.limits([n.slowApplies])
         ),
       ]),
       row("Raft and peers (etcd's own metrics)", [
         p.lines(
           'Round trip between peers, p99',
           'Late heartbeats between members cause elections.',
-          [
-            p.query(
-              quantile(0.99, 'etcd_network_peer_round_trip_time_seconds'),
-              '{{member}} to {{To}}'
-            ),
-          ],
+          p.queryOr(q.withPeerName(quantile(0.99, 'etcd_network_peer_round_trip_time_seconds')), link, 'no peers', alone),
           unit='s',
-          thresholds=p.thresholds([[n.roundTripSeconds, 'orange']])
+          thresholds=p.limits([n.roundTripSeconds])
         ),
         p.lines(
           'Peer send failures',
           'If the receiver is up, this indicates a network problem between the two members.',
-          [
-            p.query(
-              sum('etcd_network_peer_sent_failures_total'),
-              '{{member}} to {{To}}'
-            ),
-          ],
+          [p.query(q.withPeerName(sendFailures), link), p.fallback(sendFailures, 'none', scraped)],
           unit='ops'
         ),
         p.lines(
           'Traffic between peers',
           'Bytes that each member sends to the others.',
-          [p.query(sum('etcd_network_peer_sent_bytes_total', without='To'), legend)],
+          p.queryOr(sum('etcd_network_peer_sent_bytes_total', without='To'), legend, 'no peers', alone),
           unit='Bps'
         ),
         p.lines(
@@ -93,7 +89,7 @@ function(b, p) {
           'Proposals pending',
           'Writes waiting for consensus.',
           [p.query('max without () (%s)' % q.native('etcd_server_proposals_pending'), legend)],
-          thresholds=p.thresholds([[n.pendingProposals, 'orange']])
+          thresholds=p.limits([n.pendingProposals])
         ),
         p.lines(
           'Proposals failed',
@@ -117,27 +113,28 @@ function(b, p) {
         p.lines(
           'Failed calls',
           'Excludes streams, because a Watch fails whenever its client disconnects.',
-          [
-            p.query(
-              sum('grpc_server_handled_total', 'grpc_type="unary", grpc_code!="OK"', allButMethod) + ' > 0',
-              '{{grpc_method}} {{grpc_code}}'
-            ),
-          ],
+          p.queryOr(
+            sum('grpc_server_handled_total', 'grpc_type="unary", grpc_code!="OK"', allButMethod) + ' > 0',
+            '{{grpc_method}} {{grpc_code}}',
+            'none',
+            scraped
+          ),
           unit='reqps',
           draw='bars',
           stack=true
         ),
         p.lines(
-          'RPC latency, p99',
-          'etcd measures the duration only with --metrics=extensive.',
+          'Request latency',
+          "Latency of etcd-warden's test read on each member. If etcd runs with --metrics=extensive, also the p99 of all requests by method.",
           [
+            p.query(q.probeLatency('read'), legend + ' test read'),
             p.query(
               quantile(0.99, 'grpc_server_handling_seconds', allButMethod, 'grpc_type="unary"') + ' > 0',
-              '{{grpc_method}}'
+              '{{grpc_method}} p99'
             ),
           ],
           unit='s',
-          thresholds=p.thresholds([[n.requestSeconds, 'orange']])
+          thresholds=p.limits([n.requestSeconds])
         ),
         p.lines(
           'Client traffic',
@@ -173,7 +170,7 @@ function(b, p) {
           ],
           unit='percentunit',
           max=1,
-          thresholds=p.thresholds([[n.files, 'orange']])
+          thresholds=p.limits([n.files])
         ),
       ]),
     ],

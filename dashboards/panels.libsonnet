@@ -17,6 +17,9 @@ local color(name) = { mode: 'fixed', fixedColor: name };
     steps: [{ color: base, value: null }] + [{ color: step[1], value: step[0] } for step in steps],
   },
 
+  // Lines in a chart. They are always drawn, so none is red.
+  limits(values):: self.thresholds([[value, 'orange'] for value in values]),
+
   // One query. `name` is the legend, with labels in {{}}.
   query(expr, name='', extra={}):: {
     datasource: datasource,
@@ -81,11 +84,9 @@ local color(name) = { mode: 'fixed', fixedColor: name };
       },
     },
 
-  // Bars for events that are counted over five minutes: narrower bars would count an event twice.
-  events(title, description, targets, width=8, height=8, empty='none', colors={})::
-    self.lines(title, description, targets, 'short', width, height, stack=true, draw='bars', empty=empty, decimals=0, colors=colors) {
-      interval: '5m',
-    },
+  // Bars for the number of events in the preceding five minutes. A step of five minutes would hide the latest ones.
+  events(title, description, targets, width=8, height=8, colors={})::
+    self.lines(title, description, targets, 'short', width, height, stack=true, draw='bars', decimals=0, colors=colors),
 
   // A row of bars, the longest first.
   ranking(title, description, targets, unit='short', width=8, height=8, thresholds=$.neutral, max=null, empty=null, decimals=null)::

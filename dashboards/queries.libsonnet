@@ -24,10 +24,30 @@
     $.max('cluster_failure_tolerance'),
     $.min('cluster_client_urls_uncovered'),
   ],
-  // The age of the newest backup as a share of what the cluster's objective allows.
-  backupShare(maxAgeSeconds)::
-    local newest = $.max('backup_last_success_timestamp_seconds');
-    '(time() - (%s > 0)) / (%s or 0 * %s + %d)' % [newest, $.max('backup_objective_seconds'), newest, maxAgeSeconds],
+  newestBackup:: $.max('backup_last_success_timestamp_seconds'),
+  backupAge:: 'time() - (%s > 0)' % $.newestBackup,
+  // 1 if the newest backup is overdue, otherwise 0. As in EtcdBackupTooOld, the limit is the objective,
+  // or else the schedule, or else `maxAgeSeconds`.
+  backupOverdue(maxAgeSeconds):: '(%s) > bool (%s or time() - %s or 0 * %s + %d)' % [
+    $.backupAge,
+    $.max('backup_objective_seconds'),
+    $.max('backup_due_timestamp_seconds'),
+    $.newestBackup,
+    maxAgeSeconds,
+  ],
+
+  // Days until the first certificate of each cluster expires. Leaves out short-lived certificates until
+  // they are due for renewal, or they would always be red.
+  certificateDays(limits):: |||
+    min without (etcd_endpoint, use) (%(left)s unless (
+      %(left)s < %(warning)d unless %(left)s < %(share)g * %(lifetime)s and ignoring (etcd_endpoint, use) %(lifetime)s
+    )) / 86400
+  ||| % {
+    left: '%s - time()' % $.of('certificate_not_after_timestamp_seconds'),
+    lifetime: $.of('certificate_lifetime_seconds'),
+    warning: limits.warningDays * 86400,
+    share: limits.warningShare,
+  },
 
   // Seconds left in the maintenance window of each member that has one.
   maintenance:: '(%s - time() > 0)' % $.max('maintenance_end_timestamp_seconds', 'member'),
@@ -46,6 +66,9 @@
 
   // Zero where the expression finds nothing, and nothing while no etcd-warden says anything.
   orZero(expr):: '%s or 0 * count(%s)' % [expr, $.of('up')],
+
+  // The constant `value` if `condition` has any series. Tiles chain these with `or`, and map the values to texts.
+  when(condition, value):: '(%d + 0 * count(%s))' % [value, condition],
 
   // Alerts of etcd-warden's rules that fire: Prometheus has a series for each. Overrides can
   // rename the severities, so only those that need no attention are listed.
@@ -71,5 +94,30 @@
     ||| % { expr: expr, labels: labels, details: std.join(', ', details + own), info: $.of('member_info') },
   named(expr, own=[]):: self.withInfo(expr, 'member', own),
   member(metric):: self.named(self.max(metric)),
+
+  // Sets the label `target` to the name of the member whose label `key` in member_info equals the label
+  // `source` of `expr`. Without such a member, `target` is a copy of `source`. Both sides must agree in `shared`.
+  local lookUp(expr, source, key, target, shared) =
+    local copy(series, to, from) = 'label_replace(%s, "%s", "$1", "%s", "(.*)")' % [series, to, from];
+    local info = '2 * %(info)s or last_over_time(%(info)s[1d])' % { info: $.of('member_info') };
+    |||
+      (
+        (%(expr)s) * on (%(labels)s) group_left (%(target)s) topk by (%(labels)s) (1, %(names)s) ^ 0
+        or ignoring (%(target)s) %(unnamed)s
+      )
+    ||| % {
+      expr: expr,
+      labels: shared + ', ' + source,
+      target: target,
+      names: copy(copy(info, source, key), target, 'member'),
+      unnamed: copy(expr, target, source),
+    },
+  // etcd's label `To` is a member ID. This adds the member's name as `peer`.
+  withPeerName(expr):: lookUp(expr, 'To', 'member_id', 'peer', 'etcd_cluster'),
+  // Adds `member`. Use it before merging replicas: an endpoint on localhost is another member on each host.
+  withEndpointName(expr):: lookUp(expr, 'etcd_endpoint', 'etcd_endpoint', 'member', 'job, instance, etcd_cluster'),
+  // How long each member took to respond to that RPC of etcd-warden.
+  probeLatency(rpc)::
+    'max without (etcd_endpoint) (%s)' % $.withEndpointName($.of('endpoint_rpc_duration_seconds', 'rpc="%s"' % rpc)),
   memberLegend:: '{{member}}',
 }

@@ -1,6 +1,7 @@
 // Perses' panels, with the functions that ../panels.libsonnet has for Grafana. What a panel is told in
 // Grafana's words is translated here. https://perses.dev/plugins/docs/
 local text = import '../../alerts/text.libsonnet';
+local q = import '../queries.libsonnet';
 
 // They can be read on a light and on a dark background.
 local colors = {
@@ -9,6 +10,7 @@ local colors = {
   red: '#e02f44',
   blue: '#3274d9',
   purple: '#a352cc',
+  gray: '#8e8e8e',
   // What needs no attention; Perses knows neither.
   text: '#8e8e8e',
   transparent: '#8e8e8e',
@@ -48,6 +50,7 @@ local atEnd(expr) = 'last_over_time((%s)[1s:1s] @ end())' % expr;
   thresholds(steps, base='green'):: {
     steps: [{ color: base, value: null }] + [{ color: step[1], value: step[0] } for step in steps],
   },
+  limits(values):: self.thresholds([[value, 'orange'] for value in values]),
   mappings(states):: states,
 
   query(expr, name=''):: { expr: text.content(expr), name: name },
@@ -55,7 +58,7 @@ local atEnd(expr) = 'last_over_time((%s)[1s:1s] @ end())' % expr;
 
   // The common part of all panels; their places come from the board. `empty` is why there may be no
   // data, which only the description can tell.
-  panel(kind, title, description, targets, spec, width, height, empty=null, minStep=null):: {
+  panel(kind, title, description, targets, spec, width, height, empty=null):: {
     kind: 'Panel',
     spec: {
       display: {
@@ -72,7 +75,6 @@ local atEnd(expr) = 'last_over_time((%s)[1s:1s] @ end())' % expr;
               spec: {
                 query: target.expr,
                 [if target.name != '' then 'seriesNameFormat']: target.name,
-                [if minStep != null then 'minStep']: minStep,
               },
             },
           },
@@ -83,7 +85,7 @@ local atEnd(expr) = 'last_over_time((%s)[1s:1s] @ end())' % expr;
     size:: { w: width, h: height },
   },
 
-  lines(title, description, targets, unit='short', width=8, height=8, thresholds=null, max=null, min=0, stack=false, draw='line', empty=null, softMax=null, decimals=null, colors={}, minStep=null)::
+  lines(title, description, targets, unit='short', width=8, height=8, thresholds=null, max=null, min=0, stack=false, draw='line', empty=null, softMax=null, decimals=null, colors={})::
     self.panel('TimeSeriesChart', title, description, targets, {
       legend: { position: 'bottom', mode: 'list', size: 'small' },
       yAxis: {
@@ -100,7 +102,7 @@ local atEnd(expr) = 'last_over_time((%s)[1s:1s] @ end())' % expr;
       },
       [if thresholds != null then 'thresholds']: translated(thresholds),
       [if colors != {} then 'querySettings']: $.fixed(targets, colors),
-    }, width, height, empty, minStep),
+    }, width, height, empty),
 
   // The colours of queries, by their legends.
   fixed(targets, names):: [
@@ -109,8 +111,8 @@ local atEnd(expr) = 'last_over_time((%s)[1s:1s] @ end())' % expr;
     if std.objectHas(names, targets[i].name)
   ],
 
-  events(title, description, targets, width=8, height=8, empty='none', colors={})::
-    self.lines(title, description, targets, 'short', width, height, stack=true, draw='bars', empty=empty, decimals=0, colors=colors, minStep='5m'),
+  events(title, description, targets, width=8, height=8, colors={})::
+    self.lines(title, description, targets, 'short', width, height, stack=true, draw='bars', decimals=0, colors=colors),
 
   // A tile. Without a value it shows the text `empty`. With `text: 'name'` it shows the label of the legend.
   stat(title, description, targets, unit='short', width=3, height=4, thresholds=$.neutral, mappings=[], decimals=null, color=null, empty='no data', text='auto')::
@@ -198,8 +200,10 @@ local atEnd(expr) = 'last_over_time((%s)[1s:1s] @ end())' % expr;
       textColor: '#ffffff',
       backgroundColor: colors[color],
     };
+    local active = 'max by (alertname, etcd_cluster, severity, alertstate) (ALERTS%s)' % filter;
+    local none = 'label_replace(count(%s) unless count(%s), "severity", "no alerts", "", "")' % [q.of('up'), active];
     self.panel('Table', title, description, [
-      self.withSiteColumn(self.now('max by (alertname, etcd_cluster, severity, alertstate) (ALERTS%s)' % filter)),
+      self.withSiteColumn(self.now('%s or %s' % [active, none])),
     ], {
       density: 'compact',
       columnSettings: [
@@ -212,7 +216,7 @@ local atEnd(expr) = 'last_over_time((%s)[1s:1s] @ end())' % expr;
         { name: 'value', hide: true },
       ],
       cellSettings: [paint('critical', 'red'), paint('warning', 'orange')],
-    }, width, height, 'no alert'),
+    }, width, height),
 
   row(title, panels, collapsed=false, extra={}):: { title: title, panels: panels, collapsed: collapsed },
 }
