@@ -174,7 +174,7 @@ function(c, b, p)
             p.query('sum(%s)' % skipped, 'skipped'),
             p.fallback(std.join(' or ', [succeeded, failed, skipped]), 'idle', newest),
           ],
-          colors={ succeeded: 'green', failed: 'red', skipped: 'orange', idle: 'gray' }
+          colors={ succeeded: 'green', failed: 'red', skipped: 'orange' }
         ),
         p.events(
           'Failures by stage',

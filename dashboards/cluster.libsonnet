@@ -187,11 +187,11 @@ function(c, b, p)
           'Disk latency',
           'Mean latency of WAL fsyncs and backend commits, which should stay below 10 ms and 25 ms. A gap means that the disk is hung or the cluster is idle.',
           [
-            p.query(q.member('member_wal_fsync_seconds'), q.memberLegend + ' WAL fsync'),
+            p.query(q.member('member_wal_fsync_seconds'), q.memberLegend + ' fsync'),
             p.query(q.member('member_backend_commit_seconds'), q.memberLegend + ' commit'),
             p.fallback(
               '%s or %s' % [q.of('member_wal_fsync_seconds'), q.of('member_backend_commit_seconds')],
-              'no fsyncs or commits',
+              'no syncs',
               q.of('cluster_member_metrics_complete') + ' == 1'
             ),
           ],

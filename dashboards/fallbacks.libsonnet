@@ -3,7 +3,11 @@
 {
   // A constant series named `text`, wherever `evidence` has series and `expr` has none.
   fallback(expr, text, evidence, value=0)::
-    self.query('%d + 0 * count(%s) unless count(%s)' % [value, evidence, expr], text),
+    self.query('%d + 0 * count(%s) unless count(%s)' % [value, evidence, expr], text) { fallbackText:: text },
+
+  // The colors of a chart's series by legend: `colors`, and gray for the fallback.
+  seriesColors(targets, colors)::
+    colors + { [target.fallbackText]: 'gray' for target in targets if std.objectHasAll(target, 'fallbackText') },
 
   // The query and its fallback.
   queryOr(expr, legend, text, evidence, value=0)::

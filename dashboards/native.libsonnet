@@ -57,22 +57,25 @@ function(b, p) {
       row("Raft and peers (etcd's own metrics)", [
         p.lines(
           'Round trip between peers, p99',
-          'Late heartbeats between members cause elections.',
+          'Late heartbeats between members cause elections. For a peer that is down, etcd repeats its last measurement.',
           p.queryOr(q.withPeerName(quantile(0.99, 'etcd_network_peer_round_trip_time_seconds')), link, 'no peers', alone),
           unit='s',
-          thresholds=p.limits([n.roundTripSeconds])
+          thresholds=p.limits([n.roundTripSeconds]),
+          width=12
         ),
         p.lines(
           'Peer send failures',
           'If the receiver is up, this indicates a network problem between the two members.',
           [p.query(q.withPeerName(sendFailures), link), p.fallback(sendFailures, 'none', scraped)],
-          unit='ops'
+          unit='ops',
+          width=12
         ),
         p.lines(
           'Traffic between peers',
           'Bytes that each member sends to the others.',
           p.queryOr(sum('etcd_network_peer_sent_bytes_total', without='To'), legend, 'no peers', alone),
-          unit='Bps'
+          unit='Bps',
+          width=6
         ),
         p.lines(
           'Leader changes',
@@ -83,19 +86,22 @@ function(b, p) {
               'leader changes'
             ),
           ],
-          decimals=0
+          decimals=0,
+          width=6
         ),
         p.lines(
           'Proposals pending',
           'Writes waiting for consensus.',
           [p.query('max without () (%s)' % q.native('etcd_server_proposals_pending'), legend)],
-          thresholds=p.limits([n.pendingProposals])
+          thresholds=p.limits([n.pendingProposals]),
+          width=6
         ),
         p.lines(
           'Proposals failed',
           'Writes that failed: the cluster had no leader or no quorum, or was too slow.',
           [p.query(sum('etcd_server_proposals_failed_total'), legend)],
-          unit='ops'
+          unit='ops',
+          width=6
         ),
       ]),
       row("Clients (etcd's own metrics)", [
@@ -108,7 +114,8 @@ function(b, p) {
               '{{grpc_method}}'
             ),
           ],
-          unit='reqps'
+          unit='reqps',
+          width=12
         ),
         p.lines(
           'Failed calls',
@@ -121,7 +128,8 @@ function(b, p) {
           ),
           unit='reqps',
           draw='bars',
-          stack=true
+          stack=true,
+          width=12
         ),
         p.lines(
           'Request latency',
@@ -134,7 +142,8 @@ function(b, p) {
             ),
           ],
           unit='s',
-          thresholds=p.limits([n.requestSeconds])
+          thresholds=p.limits([n.requestSeconds]),
+          width=12
         ),
         p.lines(
           'Client traffic',
@@ -143,7 +152,8 @@ function(b, p) {
             p.query(sum('etcd_network_client_grpc_sent_bytes_total'), legend + ' sent'),
             p.query(sum('etcd_network_client_grpc_received_bytes_total'), legend + ' received'),
           ],
-          unit='Bps'
+          unit='Bps',
+          width=12
         ),
       ]),
       row("Process (etcd's own metrics)", [

@@ -50,6 +50,7 @@ local color(name) = { mode: 'fixed', fixedColor: name };
 
   // `empty` is the text that a panel without data shows; `softMax` keeps small values from filling the panel.
   lines(title, description, targets, unit='short', width=8, height=8, thresholds=null, max=null, min=0, stack=false, draw='line', empty=null, softMax=null, decimals=null, colors={})::
+    local fixed = self.seriesColors(targets, colors);
     self.panel('timeseries', title, description, targets, unit, width, height) {
       fieldConfig+: {
         defaults+: {
@@ -73,9 +74,9 @@ local color(name) = { mode: 'fixed', fixedColor: name };
         overrides: [
           {
             matcher: { id: 'byName', options: name },
-            properties: [{ id: 'color', value: color(colors[name]) }],
+            properties: [{ id: 'color', value: color(fixed[name]) }],
           }
-          for name in std.objectFields(colors)
+          for name in std.objectFields(fixed)
         ],
       },
       options: {

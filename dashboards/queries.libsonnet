@@ -116,8 +116,10 @@
   withPeerName(expr):: lookUp(expr, 'To', 'member_id', 'peer', 'etcd_cluster'),
   // Adds `member`. Use it before merging replicas: an endpoint on localhost is another member on each host.
   withEndpointName(expr):: lookUp(expr, 'etcd_endpoint', 'etcd_endpoint', 'member', 'job, instance, etcd_cluster'),
-  // How long each member took to respond to that RPC of etcd-warden.
+  // How long each member took to respond to that RPC of etcd-warden. A refused connection would look fast.
   probeLatency(rpc)::
-    'max without (etcd_endpoint) (%s)' % $.withEndpointName($.of('endpoint_rpc_duration_seconds', 'rpc="%s"' % rpc)),
+    local responses = '%s and on (job, instance, etcd_cluster, etcd_endpoint) %s == 1'
+                      % [$.of('endpoint_rpc_duration_seconds', 'rpc="%s"' % rpc), $.of('endpoint_up')];
+    'max without (etcd_endpoint) (%s)' % $.withEndpointName(responses),
   memberLegend:: '{{member}}',
 }

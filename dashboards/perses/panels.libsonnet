@@ -86,6 +86,7 @@ local atEnd(expr) = 'last_over_time((%s)[1s:1s] @ end())' % expr;
   },
 
   lines(title, description, targets, unit='short', width=8, height=8, thresholds=null, max=null, min=0, stack=false, draw='line', empty=null, softMax=null, decimals=null, colors={})::
+    local fixed = self.seriesColors(targets, colors);
     self.panel('TimeSeriesChart', title, description, targets, {
       legend: { position: 'bottom', mode: 'list', size: 'small' },
       yAxis: {
@@ -98,10 +99,12 @@ local atEnd(expr) = 'last_over_time((%s)[1s:1s] @ end())' % expr;
         lineWidth: 1,
         areaOpacity: if stack then 0.3 else 0,
         connectNulls: false,
+        // The default derives a color from the series' name, which can be red or nearly invisible.
+        palette: { mode: 'categorical' },
         [if stack then 'stack']: 'all',
       },
       [if thresholds != null then 'thresholds']: translated(thresholds),
-      [if colors != {} then 'querySettings']: $.fixed(targets, colors),
+      [if fixed != {} then 'querySettings']: $.fixed(targets, fixed),
     }, width, height, empty),
 
   // The colours of queries, by their legends.
