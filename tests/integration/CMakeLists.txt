@@ -48,11 +48,12 @@ warden_skips(integration.snapshot_forms "no FUSE is here")
 option(WARDEN_THOROUGH "Every test of a version also for older patches of etcd" OFF)
 set(older_patches 3.5.9 3.5.19)
 
+warden_integration_test(panels boards_test.py --verbose Panels)
 if(WARDEN_THOROUGH)
-  warden_integration_test(boards boards_test.py --verbose)
+  warden_integration_test(boards boards_test.py --verbose Pictures)
   # In the words of browser.py and boards_test.py.
   warden_skips(integration.boards "no Chromium is here" "Perses is not here")
-  # The test draws ten boards, which takes minutes on a machine that is busy with other tests.
+  # The test draws 18 dashboards, which takes minutes on a machine that is busy with other tests.
   set_tests_properties(integration.boards PROPERTIES TIMEOUT 1200 COST 100)
 endif()
 
@@ -246,10 +247,10 @@ function(warden_set_for_subjects property value)
   endforeach()
 endfunction()
 # These tests need etcd without the flags of tests/run. The quickstart must run as users see it, and `alerts`
-# checks the fsync latency panel. The others read the database file of a member, which has spare room at its end
+# and `panels` check the fsync latency. The others read the database file of a member, which has spare room at its end
 # only if etcd syncs.
 warden_set_for_subjects(ENVIRONMENT_MODIFICATION "LAB_ETCD_FLAGS=unset:;PATH=path_list_prepend:${warden_servers}"
-                        alerts quickstart restore_places shared_disk snapshot_files versions_snapshot)
+                        alerts panels quickstart restore_places shared_disk snapshot_files versions_snapshot)
 # Tests that take about a minute start before shorter tests, so that no processor is idle at the end.
 warden_set_for_subjects(COST 50 archive archive_faults copies_s3 defragment keys_restore lock
                         member_changes member_service restore_kills space)

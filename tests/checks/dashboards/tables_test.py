@@ -13,6 +13,7 @@ from urllib.parse import urlencode
 from lint_test import BOARDS, ROOT, expressions, filled
 from linter import panels
 from perses_test import PERSES, items
+from sites_test import evaluate
 
 sys.path.insert(0, str(ROOT / "tests"))
 
@@ -124,6 +125,61 @@ class Queries(Case):
     def test_a_former_member_is_not_listed(self):
         names = {each["member"] for each in self.samples("cluster", "Members")}
         self.assertEqual({"m1", "m2", "m3"}, names)
+
+    def check_tile(self, title, series, expected, labels="{}"):
+        """`series` have one sample every minute, and the tile is evaluated after six hours."""
+        target = 'etcd_cluster="prod",job="warden",instance="a"'
+        inputs = [
+            {"series": f"etcdwarden_{name}{{{target}}}", "values": values}
+            for name, values in series.items()
+        ]
+        # Rounds away the error of the regression.
+        query = f"round({filled(find_panel('cluster', title)['targets'][0]['expr'])})"
+        samples = [] if expected is None else [{"labels": labels, "value": expected}]
+        with self.subTest(title, series=series):
+            evaluate(inputs, {"expr": query, "eval_time": "6h", "exp_samples": samples})
+
+    def mapped(self, title, text):
+        mapping = find_panel("cluster", title)["fieldConfig"]["defaults"]["mappings"][0]["options"]
+        return next(int(value) for value, shown in mapping.items() if shown["text"] == text)
+
+    def test_the_forecast_has_the_guards_of_its_alert(self):
+        title = "Time until full"
+        for used, expected in (
+            ("600+1x360", 40 * 60),
+            ("0x350 6+6x9", self.mapped(title, "ample space")),
+            ("_x350 600+10x10", self.mapped(title, "too early to tell")),
+            ("600+1x200 800x159", self.mapped(title, "no growth")),
+        ):
+            series = {"member_db_bytes": used, "member_db_in_use_bytes": used}
+            self.check_tile(title, series | {"member_quota_bytes": "1000x360"}, expected)
+
+    def test_a_backup_is_overdue_when_its_alert_says_so(self):
+        title, hour = "Backup status", 3600
+        due = {"backup_due_timestamp_seconds": f"{5 * hour}x360"}
+        for taken, limits, text in (
+            (5 * hour + 5, due, "on time"),
+            (4 * hour + 5, due, "overdue"),
+            (4 * hour + 5, due | {"backup_objective_seconds": f"{3 * hour}x360"}, "on time"),
+            (5 * hour + 5, due | {"backup_objective_seconds": "60x360"}, "overdue"),
+            (1, {}, "on time"),
+            (0, due, "missing"),
+        ):
+            series = limits | {"backup_last_success_timestamp_seconds": f"{taken}x360"}
+            self.check_tile(title, series, self.mapped(title, text), '{etcd_cluster="prod"}')
+
+    def test_consistency_needs_evidence(self):
+        title = "Data consistency"
+        backup = {"backup_last_success_timestamp_seconds": 1, "backup_verification_level": 3}
+        checked = backup | {"hashkv_last_success_timestamp_seconds": 1}
+        for values, expected in (
+            (backup, self.mapped(title, "quorum matches")),
+            (backup | {"backup_verification_level": 2}, None),
+            (backup | {"backup_quarantined": 1}, None),
+            (checked | {"hashkv_mismatched_members": 0}, self.mapped(title, "members match")),
+            (checked | {"hashkv_mismatched_members": 1}, self.mapped(title, "members differ")),
+        ):
+            self.check_tile(title, {name: f"{values[name]}x360" for name in values}, expected)
 
 
 @unittest.skipUnless(RENDERER.exists(), "@grafana/data is not here: run tools/build")

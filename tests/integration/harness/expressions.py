@@ -29,6 +29,8 @@ UNSEEN = re.compile(
 )
 # Many panels show a series only after an event. Without this condition, they must find their series.
 CONDITION = re.compile(r" (>|==) 0(?![.\d])")
+# The queries of dashboards/fallbacks.libsonnet have data only if the other queries of their panel have none.
+FALLBACK = re.compile(r"-?\d \+ 0 \* count\(")
 WORDS = {
     "and", "or", "unless", "by", "without", "on", "ignoring", "group_left", "group_right", "bool",
     "offset", "inf", "nan",
@@ -55,7 +57,8 @@ def check_expressions(prometheus: Prometheus, generated: Path, begun: float) -> 
     boards = list(dashboard_expressions(generated / "dashboards"))
     for each in boards:
         fault = check_query(prometheus, each)
-        if not fault and not UNSEEN.search(each.text) and check_data(prometheus, each, begun):
+        may_be_empty = UNSEEN.search(each.text) or FALLBACK.match(each.text)
+        if not fault and not may_be_empty and check_data(prometheus, each, begun):
             unconditional = each._replace(text=CONDITION.sub(" >= 0", each.text))
             fault = check_data(prometheus, unconditional, begun)
         faults += [fault] if fault else []
