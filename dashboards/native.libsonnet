@@ -24,59 +24,58 @@ function(b, p) {
     local n = c.native;
     local hiding = { repeat: 'native', repeatDirection: 'h' };
     local row(title, panels) = p.row(title, panels, collapsed=true, extra=hiding);
+    local scraped = q.native('etcd_server_has_leader');
+    local alone = 'sum without (role) (%s) == 1' % q.max('cluster_members');
+    local sendFailures = sum('etcd_network_peer_sent_failures_total') + ' > 0';
+    local link = '{{member}} to {{peer}}';
+    // The quantile is NaN while nothing is written.
+    local disk(histogram, idle) = p.queryOr(quantile(0.99, histogram) + ' >= 0', legend, idle, sum(histogram + '_count') + ' == 0');
     [
       row("Disk (etcd's own metrics)", [
         p.lines(
           'WAL fsync, p99',
           'WAL fsync latency, which should stay below 10 ms. Every write waits for a majority of members to sync.',
-          [p.query(quantile(0.99, 'etcd_disk_wal_fsync_duration_seconds'), legend)],
+          disk('etcd_disk_wal_fsync_duration_seconds', 'no fsyncs'),
           unit='s',
-          thresholds=p.thresholds([[n.fsyncSeconds.warning, 'orange'], [n.fsyncSeconds.critical, 'red']])
+          thresholds=p.limits([n.fsyncSeconds.warning, n.fsyncSeconds.critical])
         ),
         p.lines(
           'Backend commit, p99',
           'Backend commit latency, which should stay below 25 ms.',
-          [p.query(quantile(0.99, 'etcd_disk_backend_commit_duration_seconds'), legend)],
+          disk('etcd_disk_backend_commit_duration_seconds', 'no commits'),
           unit='s',
-          thresholds=p.thresholds([[n.commitSeconds, 'orange']])
+          thresholds=p.limits([n.commitSeconds])
         ),
         p.lines(
           'Slow applies',
           'Reads and applied entries that took longer than 100 ms.',
           [p.query(sum('etcd_server_slow_apply_total'), legend)],
           unit='ops',
-          thresholds=p.thresholds([[n.slowApplies, 'orange']])
+          thresholds=p.limits([n.slowApplies])
         ),
       ]),
       row("Raft and peers (etcd's own metrics)", [
         p.lines(
           'Round trip between peers, p99',
-          'Late heartbeats between members cause elections.',
-          [
-            p.query(
-              quantile(0.99, 'etcd_network_peer_round_trip_time_seconds'),
-              '{{member}} to {{To}}'
-            ),
-          ],
+          'Late heartbeats between members cause elections. For a peer that is down, etcd repeats its last measurement.',
+          p.queryOr(q.withPeerName(quantile(0.99, 'etcd_network_peer_round_trip_time_seconds')), link, 'no peers', alone),
           unit='s',
-          thresholds=p.thresholds([[n.roundTripSeconds, 'orange']])
+          thresholds=p.limits([n.roundTripSeconds]),
+          width=12
         ),
         p.lines(
           'Peer send failures',
           'If the receiver is up, this indicates a network problem between the two members.',
-          [
-            p.query(
-              sum('etcd_network_peer_sent_failures_total'),
-              '{{member}} to {{To}}'
-            ),
-          ],
-          unit='ops'
+          [p.query(q.withPeerName(sendFailures), link), p.fallback(sendFailures, 'none', scraped)],
+          unit='ops',
+          width=12
         ),
         p.lines(
           'Traffic between peers',
           'Bytes that each member sends to the others.',
-          [p.query(sum('etcd_network_peer_sent_bytes_total', without='To'), legend)],
-          unit='Bps'
+          p.queryOr(sum('etcd_network_peer_sent_bytes_total', without='To'), legend, 'no peers', alone),
+          unit='Bps',
+          width=6
         ),
         p.lines(
           'Leader changes',
@@ -87,19 +86,22 @@ function(b, p) {
               'leader changes'
             ),
           ],
-          decimals=0
+          decimals=0,
+          width=6
         ),
         p.lines(
           'Proposals pending',
           'Writes waiting for consensus.',
           [p.query('max without () (%s)' % q.native('etcd_server_proposals_pending'), legend)],
-          thresholds=p.thresholds([[n.pendingProposals, 'orange']])
+          thresholds=p.limits([n.pendingProposals]),
+          width=6
         ),
         p.lines(
           'Proposals failed',
           'Writes that failed: the cluster had no leader or no quorum, or was too slow.',
           [p.query(sum('etcd_server_proposals_failed_total'), legend)],
-          unit='ops'
+          unit='ops',
+          width=6
         ),
       ]),
       row("Clients (etcd's own metrics)", [
@@ -112,32 +114,36 @@ function(b, p) {
               '{{grpc_method}}'
             ),
           ],
-          unit='reqps'
+          unit='reqps',
+          width=12
         ),
         p.lines(
           'Failed calls',
           'Excludes streams, because a Watch fails whenever its client disconnects.',
-          [
-            p.query(
-              sum('grpc_server_handled_total', 'grpc_type="unary", grpc_code!="OK"', allButMethod) + ' > 0',
-              '{{grpc_method}} {{grpc_code}}'
-            ),
-          ],
+          p.queryOr(
+            sum('grpc_server_handled_total', 'grpc_type="unary", grpc_code!="OK"', allButMethod) + ' > 0',
+            '{{grpc_method}} {{grpc_code}}',
+            'none',
+            scraped
+          ),
           unit='reqps',
           draw='bars',
-          stack=true
+          stack=true,
+          width=12
         ),
         p.lines(
-          'RPC latency, p99',
-          'etcd measures the duration only with --metrics=extensive.',
+          'Request latency',
+          "Latency of etcd-warden's test read on each member. If etcd runs with --metrics=extensive, also the p99 of all requests by method.",
           [
+            p.query(q.probeLatency('read'), legend + ' test read'),
             p.query(
               quantile(0.99, 'grpc_server_handling_seconds', allButMethod, 'grpc_type="unary"') + ' > 0',
-              '{{grpc_method}}'
+              '{{grpc_method}} p99'
             ),
           ],
           unit='s',
-          thresholds=p.thresholds([[n.requestSeconds, 'orange']])
+          thresholds=p.limits([n.requestSeconds]),
+          width=12
         ),
         p.lines(
           'Client traffic',
@@ -146,7 +152,8 @@ function(b, p) {
             p.query(sum('etcd_network_client_grpc_sent_bytes_total'), legend + ' sent'),
             p.query(sum('etcd_network_client_grpc_received_bytes_total'), legend + ' received'),
           ],
-          unit='Bps'
+          unit='Bps',
+          width=12
         ),
       ]),
       row("Process (etcd's own metrics)", [
@@ -173,7 +180,7 @@ function(b, p) {
           ],
           unit='percentunit',
           max=1,
-          thresholds=p.thresholds([[n.files, 'orange']])
+          thresholds=p.limits([n.files])
         ),
       ]),
     ],
