@@ -1,6 +1,7 @@
 // Checks the load on a member and its resources: requests, leaks, memory, file descriptors and the
 // clock.
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "exporter/base/alert_names.h"
@@ -15,6 +16,7 @@ namespace {
 using Metrics = etcd::MemberMetrics;
 
 constexpr double kLargeResponseBytes = 1e6;
+constexpr double kLargeEventBytes = 10e3;
 constexpr double kHeapShare = 0.9;
 constexpr double kDistantRoundTripSeconds = 0.03;
 constexpr double kCriticalFailureFactor = 5;
@@ -39,17 +41,26 @@ bool IsFarFromQuorum(const Context& context, const Interval& window) {
 }
 
 // Tells expensive reads from a slow disk, which also slows requests, by the size of the responses.
+bool HasExpensiveReads(const Context& context, const Interval& interval) {
+  const double slow = interval.Increase(&Metrics::slow_requests);
+  // etcd counts the bytes of responses and watch events together.
+  const double of_events =
+      std::fmax(interval.Increase(&Metrics::watch_events), 0) * kLargeEventBytes;
+  return slow >= 2 && HasManySlowRequests(context, interval) &&
+         interval.Increase(&Metrics::ranges) >= slow &&
+         interval.Increase(&Metrics::sent_bytes) - of_events >= slow * kLargeResponseBytes;
+}
+
 std::optional<Finding> FindExpensiveRequests(const Context& context,
                                              const ObservedMember& observed) {
   // A command's readings are a second apart, which can be too short for two such requests.
-  const std::optional<Interval> recent = observed.readings->Trailing(Seconds(3));
+  std::optional<Interval> recent = observed.readings->Trailing(Seconds(3));
   if (!recent || FindSlowDisk(context, observed)) return std::nullopt;
+  // A short lull must not restart the alert's timer.
+  if (!HasExpensiveReads(context, *recent)) recent = observed.readings->Trailing(Seconds(45));
+  if (!recent || !HasExpensiveReads(context, *recent)) return std::nullopt;
   const double slow = recent->Increase(&Metrics::slow_requests);
   const double bytes = recent->Increase(&Metrics::sent_bytes);
-  const bool is_expensive = slow >= 2 && HasManySlowRequests(context, *recent) &&
-                            recent->Increase(&Metrics::ranges) >= slow &&
-                            bytes >= slow * kLargeResponseBytes;
-  if (!is_expensive) return std::nullopt;
   return Finding{.cause = Cause::kExpensiveRequests,
                  .found = "is probably serving expensive reads: in " + Span(recent->span) + ", " +
                           FormatCount(slow) + " requests took more than 100 ms, and it sent " +

@@ -116,6 +116,7 @@ void RecordMetrics(const Context& context, const ObservedMember& observed, Membe
   add(&MemberRecord::commit_seconds, (interval->now.commits - interval->before.commits).Mean());
   add(&MemberRecord::cpu_cores, interval->Rate(&etcd::MemberMetrics::cpu_seconds));
   add(&MemberRecord::sent_bytes_per_second, interval->Rate(&etcd::MemberMetrics::sent_bytes));
+  add(&MemberRecord::events_per_second, interval->Rate(&etcd::MemberMetrics::watch_events));
   RecordCalls(context, *interval, record);
 }
 

@@ -46,6 +46,7 @@ struct MemberRecord {
   Measure cpu_cores;
   Measure resident_bytes;
   Measure watchers;
+  Measure events_per_second;
   Measure calls_per_second;  // of `busiest_method`
   Measure logins_per_second;
   Measure sent_bytes_per_second;

@@ -34,6 +34,7 @@ inline constexpr auto kQuantities = std::to_array<Quantity>({
     {"cpu", &MemberRecord::cpu_cores, 0.5, FormatCores, "uses {0} CPU"},
     {"memory", &MemberRecord::resident_bytes, 200e6, FormatSize, "uses {0} of memory"},
     {"watchers", &MemberRecord::watchers, 1000, FormatCount, "has {0} watchers"},
+    {"events", &MemberRecord::events_per_second, 1000, FormatCount, "sends {0} watch events/s"},
     {"calls", &MemberRecord::calls_per_second, 50, FormatCount, "serves {0} {1} calls/s"},
     // Checking one password takes about 70 ms of CPU time.
     {"logins", &MemberRecord::logins_per_second, 1, FormatCount, "serves {0} Authenticate calls/s"},

@@ -8,6 +8,7 @@
 #include "exporter/base/wording.h"
 #include "exporter/diagnosis/cause_table.h"
 #include "exporter/diagnosis/context.h"
+#include "exporter/diagnosis/quantities.h"
 #include "exporter/diagnosis/thresholds.h"
 
 namespace warden::diagnosis {
@@ -101,6 +102,22 @@ std::vector<SlowLink> ListSlowLinks(const Context& context) {
   return links;
 }
 
+// Returns the member that all slow links share, or whose links are all much slower than the others.
+// One slow probe is enough to mark a link, so an unrelated link can be among them.
+const ObservedMember* FindCulprit(const Context& context, const std::vector<SlowLink>& links) {
+  for (const ObservedMember& observed : context.members) {
+    const auto count =
+        std::ranges::count_if(links, [&](const SlowLink& link) { return link.Has(observed); });
+    const auto is_much_faster = [&](const ObservedMember& peer) {
+      return &peer == &observed || observed.member.record.round_trip_seconds.value >
+                                       kUnusualFactor * peer.member.record.round_trip_seconds.value;
+    };
+    if (count > 1 && count == std::ssize(links)) return &observed;
+    if (count > 0 && std::ranges::all_of(context.members, is_much_faster)) return &observed;
+  }
+  return nullptr;
+}
+
 // Whether any probe from `from` to `to` was slow, within all available readings.
 bool HasSlowProbes(const ObservedMember& from, const ObservedMember& to) {
   const auto known = from.metrics() == nullptr ? std::nullopt : from.readings->Longest();
@@ -126,14 +143,12 @@ bool IsSlowForAllPeers(const Context& context, const ObservedMember& observed) {
 
 void CheckSlowLinks(const Context& context) {
   std::vector<SlowLink> links = ListSlowLinks(context);
-  const auto culprit = std::ranges::find_if(context.members, [&](const ObservedMember& observed) {
-    return links.size() > 1 &&
-           std::ranges::all_of(links, [&](const SlowLink& link) { return link.Has(observed); });
-  });
-  if (culprit == context.members.end()) {
+  const ObservedMember* culprit = FindCulprit(context, links);
+  if (culprit == nullptr) {
     for (SlowLink& link : links) context.Add(*link.from, std::move(link.finding));
     return;
   }
+  std::erase_if(links, [&](const SlowLink& link) { return !link.Has(*culprit); });
   const auto is_starved = [&](const Finding& each) {
     return each.cause == Cause::kProcessorStarved && each.member_id == culprit->member.id;
   };
@@ -141,7 +156,7 @@ void CheckSlowLinks(const Context& context) {
   std::vector<std::string> names;
   names.reserve(links.size());
   for (const SlowLink& link : links)
-    names.push_back((link.from == &*culprit ? link.to : link.from)->member.Label());
+    names.push_back((link.from == culprit ? link.to : link.from)->member.Label());
   std::sort(names.begin(), names.end(), ComesBefore);
   const SlowLink& example = *std::ranges::max_element(
       links, {}, [](const SlowLink& link) { return link.finding.severity; });

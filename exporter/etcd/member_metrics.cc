@@ -34,6 +34,7 @@ constexpr auto kScalars = std::to_array<Scalar>({
     {"etcd_debugging_mvcc_compact_revision", &MemberMetrics::compact_revision},
     {"etcd_debugging_mvcc_watcher_total", &MemberMetrics::watchers},
     {"etcd_debugging_mvcc_slow_watcher_total", &MemberMetrics::slow_watchers, false},
+    {"etcd_debugging_mvcc_events_total", &MemberMetrics::watch_events, false},
     {"etcd_debugging_lease_granted_total", &MemberMetrics::leases_granted},
     {"etcd_debugging_lease_revoked_total", &MemberMetrics::leases_revoked},
     {"etcd_disk_defrag_inflight", &MemberMetrics::defragmenting, false},

@@ -72,6 +72,7 @@ struct MemberMetrics {
   double compact_revision = kAbsent;
   double watchers = kAbsent;
   double slow_watchers = kAbsent;  // watchers that have not caught up yet
+  double watch_events = kAbsent;
   double leases_granted = kAbsent;
   double leases_revoked = kAbsent;
   double defragmenting = kAbsent;

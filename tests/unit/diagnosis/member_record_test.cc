@@ -179,6 +179,26 @@ TEST_F(Records, ACrashLoopKeepsTheOomSuspicionAndLeadsWithIt) {
   EXPECT_FALSE(verdict.Has(Cause::kMemoryLow));
 }
 
+TEST_F(Records, WatchTrafficIsNotBlamedOnExpensiveReads) {
+  pages[0].watch_events = 0;
+  Pass(5 * kOneMinute);
+  Pass(kOneMinute, [&] {
+    pages[0].slow_requests += 5;
+    pages[0].ranges += 5;
+    pages[0].sent_bytes += 20e6;
+    pages[0].watch_events += 60'000;
+  });
+  EXPECT_FALSE(verdict.Has(Cause::kExpensiveRequests));
+  EXPECT_TRUE(HasParts(Join(verdict.ListMostUnusual(), "; "), {"m1 sends 4000 watch events/s"}));
+}
+
+TEST_F(Records, OneSlowProbeBetweenHealthyMembersDoesNotBlameThem) {
+  pages[0].peers[kMemberIds[2]].round_trips.slow = 1;
+  Pass(3 * kOneMinute, [&] { ProbeM3(0.5); });
+  ASSERT_EQ(verdict.findings.size(), 1U);
+  EXPECT_EQ(verdict.findings[0].member, "m3");
+}
+
 TEST_F(Records, SlowCommitsAreANoteUntilClientsFeelThem) {
   const auto compact = [&] {
     pages[0].commits.slow += 1;
