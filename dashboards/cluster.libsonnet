@@ -8,7 +8,7 @@ function(c, b, p)
   local quotaSteps = p.thresholds([[c.quota.high, 'orange'], [c.quota.critical, 'red']]);
   local used = '%s / (%s > 0)' % [q.max('member_db_bytes'), q.max('member_quota_bytes')];
   local finding(alerts) = q.of('finding', 'alert=~"%s", level=~"warning|critical"' % alerts);
-  // Seconds until the trend of the data in use meets the quota. The guards are those of EtcdQuotaProjected:
+  // Seconds until the trend of the data in use meets the quota. It has the same guards as EtcdQuotaProjected:
   // without them, one burst of writes turns a nearly empty database red.
   local inUse = q.of('member_db_in_use_bytes');
   local history = 'max without () (last_over_time(%(series)s[%(half)ds] offset %(half)ds))' % {

@@ -1,8 +1,8 @@
 #!/usr/bin/env -S python3 -B
 """What the dashboards show for a healthy cluster and during an incident.
 
-`Panels` evaluates the Grafana and Perses files. `Pictures` renders them with Perses in a real browser,
-and saves screenshots beside the tests' other files, below integration/boards_test/.
+`Panels` evaluates the Grafana and Perses files. `Pictures` renders them with Perses in a real
+browser, and saves screenshots beside the tests' other files, below integration/boards_test/.
 """
 
 import functools
@@ -29,8 +29,8 @@ from lab.monitoring import Prometheus
 from lab.waiting import LabError, wait_until
 
 QUOTA = 32 << 20
-# What panels say about a new cluster that `init` has set up without a destination. Each pattern must
-# match one of the panel's texts.
+# What panels say about a new cluster that `init` has set up without a destination. Each pattern
+# must match one of the panel's texts.
 HEALTHY = {
     "fleet/Clusters": [r"Backup age: [\d.]+ s", "Overdue: no"],
     "cluster/Healthy members": ["3 of 3"],

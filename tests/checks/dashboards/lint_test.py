@@ -68,6 +68,12 @@ class Boards(unittest.TestCase):
         for name, board in BOARDS.items():
             self.assertEqual([], complaints(board), name)
 
+    def test_each_fits_into_a_kubernetes_annotation(self) -> None:
+        """Client-side `kubectl apply` and Argo CD copy the chart's ConfigMaps into an annotation."""
+        for name in BOARDS:
+            escaped = json.dumps((ROOT / "dashboards" / name).read_text())
+            self.assertLess(len(escaped), 250 * 1024, name)  # the limit is 256 KiB
+
     def test_every_expression_is_valid(self) -> None:
         rules = [
             {"record": "x", "expr": filled(expression), "labels": {"from": f"{name}: {what}"}}
