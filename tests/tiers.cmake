@@ -66,6 +66,7 @@ function(warden_add_test name)
   else()
     add_test(NAME ${name} CONFIGURATIONS OtherTier ${ARGN})
   endif()
+  set_property(TEST ${name} PROPERTY TIMEOUT 2400) # without one, ctest would wait forever
   set_property(TEST ${name} PROPERTY ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${warden_servers})
 endfunction()
 

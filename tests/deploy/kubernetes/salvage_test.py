@@ -36,7 +36,10 @@ ETCDCTL = (
 
 def rotate_wal(node: Machine) -> None:
     """Large deletions that match no key fill only the WAL."""
+    deadline = time.monotonic() + LIMIT
     while len(list(node.path(MEMBER).glob("wal/*.wal"))) < 2:
+        if time.monotonic() > deadline:
+            raise LabError("etcd does not start a second WAL file")
         node.must(*ETCDCTL, "txn", text=f"\ndel {'z' * 1_400_000}\n\n\n")
 
 

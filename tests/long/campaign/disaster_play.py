@@ -162,7 +162,8 @@ class Play:
             terminal = Terminal(own.machine)
             flags = [*self.cluster.client_flags(self.cluster.members), "--report=/tmp/report"]
         result = self.note_plan(terminal.run(*self.words(*flags)))
-        while fields_of(result).get("locked"):
+        deadline = time.monotonic() + 600
+        while fields_of(result).get("locked") and time.monotonic() < deadline:
             result = self.note_plan(self.warden.run(*self.words()))
         return result
 

@@ -78,7 +78,8 @@ def run_playbook(world: World, downtime: dict[Member, float]) -> None:
 
     ansible = [sandbox.TOP / "ansible/bin/python", "-m", "ansible", "playbook", "-v"]
     job = control_node.begin(*AS_OPERATOR, *ansible, "-i", "/tmp/hosts.json", "/tmp/reboot.yml")
-    while not job.ends_within(1):
+    deadline = time.monotonic() + 2400
+    while not job.ends_within(1) and time.monotonic() < deadline:
         for member, seconds in downtime.items():
             request = member.machine.path(REBOOT_REQUEST)
             if request.exists():
