@@ -2,7 +2,7 @@
 """Does the printed command undo exactly the accident, on a busy cluster with Helm and GitOps?
 
 The API server judges. WARDEN_SEEDS is a number of accidents (default: 50), or FIRST-LAST.
-WARDEN_QUIET_MINUTES is the time of churn that must raise no alert (default: 60).
+WARDEN_QUIET_MINUTES is the time of churn that must raise no alert (default: 10).
 """
 
 import json
@@ -39,7 +39,8 @@ from lab.waiting import LabError, wait_until
 
 FIRST, _, LAST = os.environ.get("WARDEN_SEEDS", "50").rpartition("-")
 SEEDS = range(int(FIRST or 1), int(LAST) + 1)
-QUIET_MINUTES = float(os.environ.get("WARDEN_QUIET_MINUTES", "60"))
+# The largest deletion of the churn, a scale-down by 118 pods, first happens after 6.5 minutes.
+QUIET_MINUTES = float(os.environ.get("WARDEN_QUIET_MINUTES", "10"))
 HELM = ROOT / "build" / "deploy-tools" / "helm"
 # An application must be older than the objects that come and go.
 AGE_SECONDS = 65
@@ -193,8 +194,9 @@ class Accidents(Busy):
         since = json.loads(self.etcd.etcdctl("get", "x", "-w=json"))["header"]["revision"]
         self.cause(accident, app, has_gitops)
         # The judge cannot tell what Kubernetes deletes between its look and the command.
-        earlier, after = None, before
+        earlier, after, deadline = None, before, time.monotonic() + 600
         while earlier is None or earlier.keys() != after.keys():
+            self.assertLess(time.monotonic(), deadline, "the objects keep changing")
             time.sleep(random.uniform(7, 10))
             earlier, after = after, self.read_objects(app)
         bindings = self.find_bindings()
