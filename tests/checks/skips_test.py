@@ -44,9 +44,9 @@ class SkipsTest(unittest.TestCase):
         )
 
     def test_a_skip_needs_both_its_test_and_its_message_in_the_list(self) -> None:
-        self.assertEqual(self.check(self.suite("install", "no ccache is here")), (0, ""))
-        self.assertEqual(self.check(self.suite("install", "no etcd is here"))[0], 1)
-        self.assertEqual(self.check(self.suite("docs.pages", "no ccache is here"))[0], 1)
+        self.assertEqual(self.check(self.suite("bbolt_test", "a sanitizer runs")), (0, ""))
+        self.assertEqual(self.check(self.suite("bbolt_test", "no etcd is here"))[0], 1)
+        self.assertEqual(self.check(self.suite("docs.pages", "a sanitizer runs"))[0], 1)
 
     def test_packaging_must_not_be_skipped_when_it_was_asked_for(self) -> None:
         tests = self.suite("deploy.debian", "no Debian root is here")
@@ -65,16 +65,16 @@ class SkipsTest(unittest.TestCase):
         self.assertEqual(self.check(self.suite("install", "no etcd is here"), "--not-root")[0], 1)
 
     def test_the_summary_counts_a_missing_program_as_a_failure(self) -> None:
-        tests = self.suite("install", "no ccache is here") + (
+        tests = self.suite("install", "no etcd is here") + (
             "add_test(fails false)\nadd_test(missing ./missing)\nadd_test(skips false)\n"
             "set_tests_properties(skips PROPERTIES SKIP_RETURN_CODE 1)"
         )
         lines = self.check(tests, "--summary")[1].splitlines()
-        self.assertIn("Skipped in install: no ccache is here", lines)
+        self.assertIn("Skipped in install: no etcd is here", lines)
         self.assertEqual(["FAILED: fails, missing", "1 passed, 2 failed, 1 skipped"], lines[-2:])
 
     def test_a_skip_without_a_reason_is_not_allowed(self) -> None:
-        self.assertEqual(self.check(self.suite("install", "no ccache is here", ""))[0], 1)
+        self.assertEqual(self.check(self.suite("bbolt_test", "a sanitizer runs", ""))[0], 1)
         for setting in ("SKIP_RETURN_CODE 1", "DISABLED ON"):
             tests = f"add_test(install false)\nset_tests_properties(install PROPERTIES {setting})"
             self.assertEqual(self.check(tests)[0], 1, setting)

@@ -4,6 +4,4 @@ warden_add_test(install
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/install_test.py --verbose)
 set_tests_properties(install PROPERTIES
   LABELS slow
-  TIMEOUT 1800
   ENVIRONMENT WARDEN_BINARY=${CMAKE_BINARY_DIR}/etcd-warden)
-warden_skips(install "no ccache is here")

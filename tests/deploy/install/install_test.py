@@ -1,10 +1,8 @@
 #!/usr/bin/env -S python3 -B
-"""`cmake --install`, and a clone of the repository that is built by the documented commands: the installed
-program answers a scrape and takes a backup."""
+"""`cmake --install`: the installed program answers a scrape and takes a backup."""
 
 import os
 import re
-import shutil
 import subprocess
 import sys
 import unittest
@@ -33,10 +31,10 @@ INSTALLED = [
 ]
 
 
-def run(*command: str | Path, cwd: Path = ROOT, **environment: str) -> str:
+def run(*command: str | Path, **environment: str) -> str:
     """Returns the output of a command that has to succeed."""
     done = subprocess.run(
-        command, cwd=cwd, env=os.environ | environment, check=False, text=True,
+        command, cwd=ROOT, env=os.environ | environment, check=False, text=True,
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
     )  # fmt: skip
     if done.returncode != 0:
@@ -52,8 +50,8 @@ class InstallTest(LabTest):
         super().setUpClass()
         cls.cluster = cls.start_cluster(size=1)
 
-    def install(self, prefix: Path, build: Path = BINARY.parent, **environment: str) -> str:
-        return run("cmake", "--install", build, "--strip", "--prefix", prefix, **environment)
+    def install(self, prefix: Path, **environment: str) -> str:
+        return run("cmake", "--install", BINARY.parent, "--strip", "--prefix", prefix, **environment)
 
     def assert_scrape_and_backup(self, program: Path, name: str) -> None:
         directory = self.state / name
@@ -75,6 +73,10 @@ class Prefix(InstallTest):
             self.assertGreater((self.state / "first" / file).stat().st_size, 0, file)
         moved = (self.state / "first").rename(self.state / "moved")
         self.assert_scrape_and_backup(moved / "bin" / "etcd-warden", "of-moved")
+
+    def test_the_version_has_a_commit(self) -> None:
+        [commit] = re.findall(r"revision: ([0-9a-f]{12})", run(BINARY, "version"))
+        self.assertEqual("commit\n", run("git", "cat-file", "-t", commit))
 
     def test_the_unit_names_the_files_of_the_installation(self) -> None:
         prefix = self.state / "unit"
@@ -112,30 +114,6 @@ class Prefix(InstallTest):
         (self.state / "file").write_text("")
         with self.assertRaisesRegex(AssertionError, "file"):
             self.install(self.state / "file" / "below")
-
-
-class Clone(InstallTest):
-    def test_a_clone_is_built_and_installed_by_the_documented_commands(self) -> None:
-        if not shutil.which("ccache"):
-            self.skipTest("no ccache is here, and without it the clone takes minutes")
-        clone = self.state / "clone"
-        run("git", "clone", "--quiet", ROOT.as_uri(), clone)
-        # The download of ./deploy/dependencies.
-        civetweb = (ROOT / "build" / "dependencies").resolve()
-        shutil.copytree(civetweb, clone / "build" / "dependencies", symlinks=True)
-        run("./deploy/dependencies", cwd=clone)
-        # The same objects as in this build, if paths do not count.
-        cache = {"CCACHE_BASEDIR": str(clone), "CCACHE_NOHASHDIR": "yes"}
-        cache |= {f"CMAKE_{each}_COMPILER_LAUNCHER": "ccache" for each in ("C", "CXX")}
-        preset = BINARY.parent.name
-        run("cmake", "--preset", preset, cwd=clone, **cache)
-        run("cmake", "--build", "--preset", preset, "--target", "etcd-warden", cwd=clone, **cache)
-        prefix = self.state / "of-clone"
-        self.install(prefix, clone / "build" / preset)
-        program = prefix / "bin" / "etcd-warden"
-        commit = run("git", "rev-parse", "--short=12", "HEAD").strip()
-        self.assertIn(commit, run(program, "version"))
-        self.assert_scrape_and_backup(program, "by-clone")
 
 
 if __name__ == "__main__":

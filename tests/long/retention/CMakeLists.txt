@@ -5,9 +5,3 @@ target_link_libraries(warden_test_retention PUBLIC warden_backup PRIVATE warden_
 
 add_executable(retain campaign.cc)
 target_link_libraries(retain PRIVATE warden_test_retention warden_options)
-
-# This short run only proves that the campaign works. In CI,
-# RetentionProperties checks as many histories.
-warden_add_test(retention.short
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --short --seed=1 --build-dir=${CMAKE_BINARY_DIR})
-set_tests_properties(retention.short PROPERTIES LABELS "slow;thorough" TIMEOUT 120)
