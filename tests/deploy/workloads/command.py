@@ -12,6 +12,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
 from pathlib import Path
+from random import Random
 from typing import IO
 
 from .disasters import DISASTERS, usual_disasters
@@ -34,6 +35,9 @@ def parser_for(name: str, description: str, layouts: Sequence[str]) -> argparse.
     add = parser.add_argument
     add("--layout", nargs="+", choices=layouts, default=layouts, help="default: all")
     add("--disaster", nargs="+", choices=DISASTERS, help="default: all that suit the layout")
+    add("--sample", type=int, choices=range(1, len(DISASTERS) + 1), metavar="N",
+        help="only N disasters of each layout, which --seed chooses")  # fmt: skip
+    add("--seed", type=int, default=1, help="for --sample (default: 1)")
     add("--binary", type=Path, default=BINARY, help="default: $WARDEN_BINARY, or the dev build")
     add("--state", type=lambda text: Path(text).resolve(), default=ROOT / "build" / name,
         help="the directory for all files and logs")  # fmt: skip
@@ -96,12 +100,19 @@ def _install_binary(arguments: argparse.Namespace) -> None:
     shutil.copy(arguments.binary, copy)
 
 
+def choose_disasters(arguments: argparse.Namespace, layout: str, usual: Sequence[str]) -> list[str]:
+    names = list(arguments.disaster or usual)
+    if arguments.sample:
+        Random(f"{arguments.seed}/{layout}").shuffle(names)
+    return names[: arguments.sample]
+
+
 def _play(arguments: argparse.Namespace, machines: list[Machine], make_place: MakePlace) -> None:
     failed = []
     for layout in arguments.layout:
         place = make_place(arguments.state, machines, layout)
         usual = place.disasters or usual_disasters(has_hook=place.has_hook)
-        for name in arguments.disaster or usual:
+        for name in choose_disasters(arguments, layout, usual):
             title, began = f"{layout} {name}", time.monotonic()
             print(title, flush=True)
             try:
