@@ -1,4 +1,4 @@
-# The tests that take too long for every push.
+# The tests that take too long for every push, and the builds that the release gate leaves out.
 name: Weekly
 
 on:
@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [full, asan, tsan]
+        part: [full, asan, tsan, grpc]
     runs-on: ubuntu-24.04
     timeout-minutes: 350 # GitHub stops a job after six hours
     container:
@@ -46,23 +46,15 @@ jobs:
         uses: actions/setup-node@v6 # for the dashboard tools and Azurite
         with:
           node-version: 20
-      - if: matrix.part == 'full'
-        uses: mamba-org/setup-micromamba@v2 # for MinIO
+      - if: matrix.part == 'full' || matrix.part == 'grpc'
+        uses: mamba-org/setup-micromamba@v2 # for MinIO and gRPC
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - if: matrix.part == 'full'
-        run: ./tests/run --full
+      - if: matrix.part == 'asan' || matrix.part == 'tsan'
+        # Clang 14's sanitizers crash with the 32 bits of address randomization that Ubuntu uses.
+        run: echo 28 >/proc/sys/vm/mmap_rnd_bits
 
-      - if: matrix.part != 'full'
-        name: Run the sanitizer's part of the release checks
+      - run: ./tests/run "$PART"
         env:
           PART: ${{ matrix.part }}
-        run: |
-          # Clang 14's sanitizers crash with the 32 bits of address randomization that Ubuntu uses.
-          echo 28 >/proc/sys/vm/mmap_rnd_bits
-          code=0
-          ./tests/run --release --only "$PART" || code=$?
-          cat "build/release/checks/$PART.log"
-          # 3 means that nothing has failed, and that the other parts have not run.
-          test "$code" -eq 3

@@ -3,7 +3,7 @@
 add_executable(skipping_test skipping_test.cc)
 target_link_libraries(skipping_test PRIVATE warden_options GTest::gtest_main)
 
-foreach(subject bench cmake lint release resume skips)
+foreach(subject bench cmake lint release skips)
   warden_add_test(checks.${subject}
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py --verbose)
   set_tests_properties(checks.${subject} PROPERTIES

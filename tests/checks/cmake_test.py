@@ -3,10 +3,14 @@
 
 import json
 import os
+import re
+import shlex
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+
+from release_parts import list_parts
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -25,8 +29,20 @@ class PlainCMake(unittest.TestCase):
 
     def registered(self, *flags: str) -> list[str]:
         self.configure(*flags)
-        listed = subprocess.check_output(["ctest", "--show-only=json-v1"], cwd=self.build)
-        return [test["name"] for test in json.loads(listed)["tests"]]
+        return self.select()
+
+    def select(self, *arguments: str) -> list[str]:
+        listed = subprocess.check_output(["ctest", "--show-only", *arguments], cwd=self.build)
+        return re.findall(r"Test +#\d+: (\S+)", listed.decode())
+
+    def assert_the_release_gate_has_each_test_once(self, names: list[str]) -> None:
+        selected = ["sabotage_smoke", "timelines_smoke"]  # the gate runs those labs themselves
+        for command in (each for part in list_parts(1) for each in part.commands):
+            if arguments := command.partition(" -- ")[2]:
+                found = self.select(*shlex.split(arguments))
+                self.assertTrue(found, command)
+                selected += found
+        self.assertCountEqual(names, selected)
 
     def test_the_default_is_an_optimized_unity_build_with_the_default_tier(self) -> None:
         default = self.registered()
@@ -39,6 +55,7 @@ class PlainCMake(unittest.TestCase):
 
         others = self.registered("-DWARDEN_TIERS=ci;full")
         self.assertCountEqual(default + others, self.registered("-DWARDEN_TIERS=default;ci;full"))
+        self.assert_the_release_gate_has_each_test_once(default + others)
 
     def test_one_message_has_the_packages_of_all_missing_libraries(self) -> None:
         hidden = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("yaml-cpp", "GTest")]
