@@ -146,6 +146,12 @@ def _list_fault_parts(seed: int) -> list[Part]:
             uses=("campaign",),
         ),
         lab(
+            "incident-seeds",
+            "one fresh fault of each of the 16 kinds, judged by its notifications",
+            f"tests/run incidents --binary {STATIC} --seeds {seed}-{seed + 15}",
+            uses=("incidents", "campaign"),
+        ),
+        lab(
             "maintenance",
             "every routine operation in real time",
             f"tests/run maintenance --binary {STATIC}",
