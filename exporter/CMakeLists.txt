@@ -53,7 +53,7 @@ warden_module(base
           secret.cc service_manager.cc sha256.cc shell_word.cc socket.cc static_program.cc switch_user.cc system_roots.cc
           task_pool.cc tcp_probe.cc temporary_directory.cc terminal.cc text.cc text_file.cc tree.cc unified_diff.cc
           version.cc visible.cc wording.cc writable.cc write_back.cc x509.cc x509_chain.cc
-          file_tree.cc isolation.cc tar.cc
+          file_tree.cc isolation.cc tar.cc reopen.cc
   LIBRARIES absl::strings absl::time fmt::fmt spdlog::spdlog nlohmann_json::nlohmann_json OpenSSL::Crypto
             PkgConfig::ISAL Threads::Threads)
 
@@ -161,7 +161,8 @@ warden_module(machine
 warden_module(remote
   LAYER observation
   USES base
-  SOURCES connection.cc link.cc operator_account.cc)
+  SOURCES connection.cc link.cc operator_account.cc
+  LIBRARIES PkgConfig::ZSTD)
 
 warden_module(workload
   LAYER observation

@@ -6,8 +6,10 @@
 #include "exporter/archive/write_moment.h"
 #include "exporter/backup/catalogue.h"
 #include "exporter/backup/changes.h"
+#include "exporter/backup/erase.h"
 #include "exporter/backup/manifest_proof.h"
 #include "exporter/backup/risk_note.h"
+#include "exporter/base/reopen.h"
 #include "exporter/base/temporary_file.h"
 #include "exporter/base/text.h"
 #include "exporter/disk/reservation.h"
@@ -122,6 +124,17 @@ std::optional<backup::Manifest> FindSame(const Files::Path& catalogue,
   return std::nullopt;
 }
 
+bool CanAppendToBase(const FoundMoment& moment, PastOfKeys past) {
+  const OpenSnapshot& base = *moment.base.snapshot;
+  return past == PastOfKeys::kAll && base.database_bytes == base.keys->database().used_bytes();
+}
+
+Result<std::unique_ptr<WritableFile>> TakeBaseFile(Files& files, const Files::Path& catalogue,
+                                                   const Base& base, const Files::Path& to) {
+  WARDEN_RETURN_IF_ERROR(files.Rename(catalogue / base.manifest.file, to));
+  return ReopenAt(to, base.snapshot->database_bytes);
+}
+
 }  // namespace
 
 Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const ArchiveReader& archive,
@@ -129,20 +142,27 @@ Result<backup::Manifest> AssembleBackup(const Files::Path& catalogue, const Arch
   Files& files = context.env.files;
   const std::string name = backup::MakeId(context.env.clock.Now(), std::random_device()()) + ".db";
   const TemporaryFile output(files, catalogue / (name + std::string(kPartialSuffix)));
-  WARDEN_ASSIGN_OR_RETURN(
-      const auto space,
-      disk::Reservation::Make(files, output.path(), SpaceForMoment(found, context)));
   const PastOfKeys past = ChoosePast(archive, found, context.quota_bytes);
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file, files.Create(output.path()));
-  WARDEN_ASSIGN_OR_RETURN(
-      snapshot::Verification verification,
-      WriteAndVerifyMoment(archive, found,
-                           {files, *file, output.path(), past, context.env.stop, context.meter}));
+  const bool appends = context.consumes_base && CanAppendToBase(found, past);
+  disk::Request request = SpaceForMoment(found, context);
+  if (appends) request.bytes = 2 * found.bytes;  // records can leave half of a page empty
+  WARDEN_ASSIGN_OR_RETURN(const auto space, disk::Reservation::Make(files, output.path(), request));
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file,
+                          appends ? TakeBaseFile(files, catalogue, found.base, output.path())
+                                  : files.Create(output.path()));
+  WARDEN_ASSIGN_OR_RETURN(snapshot::Verification verification,
+                          WriteAndVerifyMoment(archive, found,
+                                               {files, *file, output.path(), past, context.env.stop,
+                                                &context.env.progress, appends}));
   WARDEN_RETURN_IF_ERROR(file->Sync());
   WARDEN_RETURN_IF_ERROR(file->Close());
   WARDEN_ASSIGN_OR_RETURN(
       backup::Manifest manifest,
       CheckAndDescribe(archive, found, past, output.path(), std::move(verification), context));
+  if (context.consumes_base) {
+    WARDEN_RETURN_IF_ERROR(backup::EraseBackup(files, catalogue, found.base.manifest.id,
+                                               /*ignores_pins=*/true, context.env.clock.Now()));
+  }
   if (const std::optional<backup::Manifest> same = FindSame(catalogue, manifest, context)) {
     return backup::Pin(files, catalogue, same->id, manifest.holds.front());
   }
@@ -166,7 +186,7 @@ Result<backup::Manifest> PreviewBackup(const Files::Path& catalogue, const Archi
   const PastOfKeys past = ChoosePast(archive, found, context.quota_bytes);
   Result<snapshot::Verification> written = WriteAndVerifyMoment(
       archive, found,
-      {context.env.files, file.file(), file.path(), past, context.env.stop, context.meter});
+      {context.env.files, file.file(), file.path(), past, context.env.stop, &context.env.progress});
   // Only the preview needs this room, so the caller must not take it for a full catalogue.
   if (written.status().code() == Code::kResourceExhausted) {
     return written.error().WithCode(Code::kFailedPrecondition);

@@ -12,7 +12,6 @@
 #include "exporter/base/env.h"
 #include "exporter/base/result.h"
 #include "exporter/base/scratch_file.h"
-#include "exporter/mvcc/inspect.h"
 
 namespace warden::archive {
 
@@ -23,10 +22,12 @@ struct AssembleContext {
   Env env;
   DigestKeys keys = {};
   std::optional<std::uint64_t> quota_bytes = {};  // see ChoosePast
-  mvcc::Progress meter = {};                      // of the writing
   disk::Request space = {};                       // without the size
   // Receives the verification of the new file, so that it is not hashed again; may be null.
   snapshot::Verification* verified = nullptr;
+  // The base is in the catalogue only for this call, which removes it. Where possible, the changes
+  // are appended to its file, so that the database is not written a second time.
+  bool consumes_base = false;
 };
 
 // Writes a replayed moment, verifies the file, and publishes it in the catalogue, dated to the

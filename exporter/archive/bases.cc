@@ -61,13 +61,16 @@ Result<OpenSnapshot> OpenSnapshotFile(Files& files, const Files::Path& path) {
   return snapshot;
 }
 
-Status AddToDigest(const ReadableFile& file, const std::stop_token& stop, Sha256& digest) {
+Status AddToDigest(const ReadableFile& file, const std::stop_token& stop, Sha256& digest,
+                   const ByteProgress& progress) {
+  WARDEN_ASSIGN_OR_RETURN(const FileState state, file.State());
   std::vector<std::byte> buffer(kSha256ReadBytes);
   for (std::uint64_t at = 0; !stop.stop_requested();) {
     WARDEN_ASSIGN_OR_RETURN(const std::size_t count, file.ReadAt(at, buffer));
     if (count == 0) return {};
     digest.Add(AsText(std::span(buffer).first(count)));
     at += count;
+    if (progress) progress(at, state.size_bytes);
   }
   return {Code::kCancelled, "cancelled"};
 }

@@ -11,6 +11,7 @@
 #include "exporter/archive/eras.h"
 #include "exporter/backup/brief.h"
 #include "exporter/backup/manifest_proof.h"
+#include "exporter/base/progress.h"
 #include "exporter/base/sha256.h"
 #include "exporter/mvcc/key_space.h"
 #include "exporter/snapshot/verify.h"
@@ -52,6 +53,7 @@ Result<Base> OpenBase(Files& files, const Files::Path& backup_dir, const backup:
                       const snapshot::Verification* known = nullptr);
 
 // Adds the whole file to the digest.
-Status AddToDigest(const ReadableFile& file, const std::stop_token& stop, Sha256& digest);
+Status AddToDigest(const ReadableFile& file, const std::stop_token& stop, Sha256& digest,
+                   const ByteProgress& progress = {});
 
 }  // namespace warden::archive

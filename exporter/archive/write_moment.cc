@@ -69,7 +69,8 @@ Result<std::uint64_t> WriteRecords(const FoundMoment& moment, const datadir::Rec
   WARDEN_ASSIGN_OR_RETURN(
       const datadir::WrittenDatabase written,
       datadir::WriteDatabase({.file = *base.file, .database_bytes = base.database_bytes}, edits,
-                             output.file, output.stop, output.progress, records));
+                             output.file, output.stop, output.Measure("apply the archive"),
+                             records));
   return written.size_bytes;
 }
 
@@ -91,7 +92,8 @@ Result<std::uint64_t> WriteState(const ArchiveReader& archive, const FoundMoment
   const auto add_archived = [&](const datadir::RecordEdits::Add& add) {
     return AddArchived(history, moment, keeps_next, add, output.stop);
   };
-  return WriteRecords(moment, {.keeps = keeps_next, .more = add_archived}, output);
+  return WriteRecords(
+      moment, {.keeps = keeps_next, .more = add_archived, .is_in_place = output.is_base}, output);
 }
 
 // The database cannot be hashed while it is written, because its first pages are written last.
@@ -99,7 +101,8 @@ Result<snapshot::StreamSummary> AppendTrailer(const MomentOutput& output) {
   WARDEN_ASSIGN_OR_RETURN(const auto written, output.files.Open(output.path));
   WARDEN_ASSIGN_OR_RETURN(const FileState state, written->State());
   Sha256 digest;
-  WARDEN_RETURN_IF_ERROR(AddToDigest(*written, output.stop, digest));
+  WARDEN_RETURN_IF_ERROR(
+      AddToDigest(*written, output.stop, digest, output.Measure("verify the snapshot")));
   const std::string trailer = digest.Digest();
   WARDEN_RETURN_IF_ERROR(output.file.Append(std::as_bytes(std::span(trailer))));
   digest.Add(trailer);

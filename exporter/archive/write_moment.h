@@ -6,7 +6,7 @@
 #include <stop_token>
 
 #include "exporter/archive/moment.h"
-#include "exporter/mvcc/inspect.h"
+#include "exporter/base/progress.h"
 #include "exporter/snapshot/verify.h"
 
 namespace warden::archive {
@@ -29,7 +29,12 @@ struct MomentOutput {
   Files::Path path;    // where the file can be read
   PastOfKeys past = PastOfKeys::kAll;
   std::stop_token stop = {};
-  mvcc::Progress progress = {};
+  ProgressSink* progress = nullptr;  // may be null
+  bool is_base = false;  // `file` is not new, but continues the base's database; needs kAll
+
+  ByteProgress Measure(const std::string& task) const {
+    return progress == nullptr ? ByteProgress() : progress->Measure(task);
+  }
 };
 
 // Writes the database, followed by the SHA-256 trailer that `etcdctl snapshot save` adds.

@@ -58,8 +58,10 @@ class NodeBuilder {
 // Appends pages to a new file, several at once.
 class PageWriter {
  public:
-  // The first two pages are left to the metas, as zeros.
-  PageWriter(WritableFile& file, std::uint32_t page_size) : file_(file), page_size_(page_size) {}
+  // The file has `page_count` pages already. In an empty one, the first two pages are left to the
+  // metas, as zeros.
+  PageWriter(WritableFile& file, std::uint32_t page_size, PageId page_count = 0)
+      : file_(file), page_size_(page_size), page_count_(page_count) {}
 
   // The first of the pages that the node took.
   Result<PageId> Write(const NodeBuilder& node);
@@ -75,7 +77,7 @@ class PageWriter {
   WritableFile& file_;
   const std::uint32_t page_size_;
   std::string buffer_;
-  PageId page_count_ = 0;
+  PageId page_count_;
 };
 
 // As the file spells it.

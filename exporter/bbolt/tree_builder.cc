@@ -57,7 +57,7 @@ Status TreeBuilder::Settle(std::size_t level) {
 
 Result<PageId> TreeBuilder::Finish() {
   if (branches_.empty()) return pages_.Write(leaf_);
-  WARDEN_RETURN_IF_ERROR(Close(leaf_, 0));
+  if (leaf_.count() > 0) WARDEN_RETURN_IF_ERROR(Close(leaf_, 0));
   for (std::size_t level = 0;; ++level) {
     WARDEN_RETURN_IF_ERROR(Settle(level));
     if (level + 1 == branches_.size()) return pages_.Write(branches_[level].node);

@@ -22,6 +22,8 @@ class TreeBuilder {
 
   // The keys ascend, and nothing is over its limit.
   Status Add(const Element& entry);
+  // Adds a leaf that the file has already. Such leaves come before all entries.
+  Status AddLeaf(std::string_view first_key, PageId page) { return AddChild(0, first_key, page); }
   // Writes what is left; the root of the tree, an empty leaf if nothing was added. Nothing follows.
   Result<PageId> Finish();
 

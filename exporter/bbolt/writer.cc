@@ -24,6 +24,11 @@ Status CheckKey(const char* what, std::string_view key, std::string_view previou
   return {};
 }
 
+Result<Node> ReadNode(NodeReader& reader, PageId page) {
+  WARDEN_ASSIGN_OR_RETURN(const NodeReader::Run run, reader.Read(page, {}));
+  return Node::Parse(run.bytes, page);
+}
+
 // The start of a meta page; the rest is zeros.
 std::string MetaPage(PageId page, PageId root, const PageWriter& pages) {
   std::string meta;
@@ -54,6 +59,11 @@ Writer::Writer(WritableFile& file, std::uint32_t page_size)
   }
 }
 
+Writer::Writer(WritableFile& file, const Database& old)
+    : file_(file),
+      pages_(file, old.meta().page_size, old.size_bytes() / old.meta().page_size),
+      root_(pages_) {}
+
 Status Writer::Allow(bool in_order, const char* what) const {
   if (!failed_.ok()) return failed_;
   if (is_finished_) return Invalid("the database is finished");
@@ -82,6 +92,40 @@ Status Writer::Add(std::string_view key, std::string_view value) {
   }
   bucket_->last_key = key;
   return Keep(bucket_->tree.Add({.key = key, .value = value}));
+}
+
+Status Writer::ShareEntries(const Database& old, const Bucket& bucket) {
+  WARDEN_RETURN_IF_ERROR(
+      Allow(bucket_ && bucket_->last_key.empty(), "shared entries do not begin a bucket"));
+  NodeReader reader(old);
+  WARDEN_ASSIGN_OR_RETURN(const Node root, bucket.root == 0 ? Node::ParseInline(bucket.inline_node)
+                                                            : ReadNode(reader, bucket.root));
+  return Keep(ShareNode(old, root, 0));
+}
+
+Status Writer::ShareNode(const Database& old, const Node& node, int depth) {
+  if (depth > kDepthMax) return {Code::kDataLoss, "the tree is too deep"};
+  NodeReader reader(old);
+  for (std::uint32_t i = 0; i < node.count(); ++i) {
+    if (node.is_leaf()) {
+      WARDEN_RETURN_IF_ERROR(Add(node[i].key, node[i].value));
+      continue;
+    }
+    WARDEN_ASSIGN_OR_RETURN(const Node child, ReadNode(reader, node[i].child));
+    // All leaves are at the same depth, so the siblings of a leaf need not be read.
+    if (child.is_leaf()) return ShareLeaves(node);
+    WARDEN_RETURN_IF_ERROR(ShareNode(old, child, depth + 1));
+  }
+  return {};
+}
+
+Status Writer::ShareLeaves(const Node& branch) {
+  OpenBucket& bucket = bucket_.value();
+  for (std::uint32_t i = 0; i < branch.count(); ++i) {
+    bucket.last_key = branch[i].key;
+    WARDEN_RETURN_IF_ERROR(bucket.tree.AddLeaf(branch[i].key, branch[i].child));
+  }
+  return {};
 }
 
 Status Writer::EndBucket() {

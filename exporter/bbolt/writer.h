@@ -15,6 +15,7 @@
 #include "exporter/base/files.h"
 #include "exporter/base/result.h"
 #include "exporter/bbolt/page_writer.h"
+#include "exporter/bbolt/tree.h"
 #include "exporter/bbolt/tree_builder.h"
 
 namespace warden::bbolt {
@@ -29,6 +30,9 @@ class Writer {
   // `file` is new and empty, and outlives it. The page size is a power of two from 1 KiB to 16 MiB;
   // etcd's is that of its machine.
   Writer(WritableFile& file, std::uint32_t page_size);
+  // Appends a new database to the file of `old`, so that the two can share pages. `file` continues
+  // at old.size_bytes(), a multiple of the page size. Finish frees the pages that are not shared.
+  Writer(WritableFile& file, const Database& old);
   Writer(const Writer&) = delete;
   Writer& operator=(const Writer&) = delete;
 
@@ -36,6 +40,9 @@ class Writer {
   Status BeginBucket(std::string_view name, std::uint64_t sequence);
   // The keys of a bucket ascend as bytes, and none is empty.
   Status Add(std::string_view key, std::string_view value);
+  // Adds all entries of a bucket of `old`, mostly without reading them, so `old` must be verified.
+  // It must come first in the bucket, and the next key must be greater than all of them.
+  Status ShareEntries(const Database& old, const Bucket& bucket);
   Status EndBucket();
   // Sets Meta::is_partial. Call it before Finish.
   void LabelAsPartial() { is_partial_ = true; }
@@ -53,6 +60,8 @@ class Writer {
   // Remembers a failure of the file.
   Status Keep(Status status);
   Status WriteMetas(PageId root);
+  Status ShareNode(const Database& old, const Node& node, int depth);
+  Status ShareLeaves(const Node& branch);
 
   WritableFile& file_;
   PageWriter pages_;

@@ -15,15 +15,22 @@ namespace {
 class Merge {
  public:
   Merge(const BucketEdits& edits, const RecordEdits& records, WritableFile& output,
-        std::uint32_t page_size)
-      : edits_(edits), records_(records), next_(edits.puts.begin()), writer_(output, page_size) {
-    written_.page_size = page_size;
+        const bbolt::Database& source)
+      : edits_(edits),
+        records_(records),
+        source_(source),
+        next_(edits.puts.begin()),
+        writer_(records.is_in_place ? bbolt::Writer(output, source)
+                                    : bbolt::Writer(output, source.meta().page_size)) {
+    written_.page_size = source.meta().page_size;
   }
 
   Status AddBucket(const bbolt::Bucket& bucket) {
     WARDEN_RETURN_IF_ERROR(EndBucket());
     WARDEN_RETURN_IF_ERROR(CreateBuckets(&bucket.name));
-    return BeginBucket(bucket.name, bucket.sequence);
+    WARDEN_RETURN_IF_ERROR(BeginBucket(bucket.name, bucket.sequence));
+    const bool is_shared = records_.is_in_place && bucket.name == mvcc::kKeyBucket;
+    return is_shared ? writer_.ShareEntries(source_, bucket) : Status();
   }
 
   Status AddOld(std::string_view bucket, const bbolt::Element& entry) {
@@ -96,6 +103,7 @@ class Merge {
 
   const BucketEdits& edits_;
   const RecordEdits& records_;
+  const bbolt::Database& source_;
   std::vector<BucketEntry>::const_iterator next_;  // the first put that is not written yet
   bbolt::Writer writer_;
   WrittenDatabase written_;
@@ -112,12 +120,13 @@ Result<WrittenDatabase> WriteDatabase(const SnapshotFile& snapshot, const Bucket
   // Opening it reads the small buckets, and would say that they are damaged.
   WARDEN_ASSIGN_OR_RETURN(const mvcc::KeySpace source,
                           mvcc::KeySpace::Open(snapshot.file, snapshot.database_bytes));
-  Merge merge(edits, records, output, source.database().meta().page_size);
+  Merge merge(edits, records, output, source.database());
+  const bool skips_records = records.drops_all || records.is_in_place;
   const EntryVisitor visitor{
       .bucket = [&](const bbolt::Bucket& bucket) { return merge.AddBucket(bucket); },
       .entry = [&](std::string_view bucket,
                    const bbolt::Element& entry) { return merge.AddOld(bucket, entry); },
-      .skipped_bucket = records.drops_all ? mvcc::kKeyBucket : std::string_view()};
+      .skipped_bucket = skips_records ? mvcc::kKeyBucket : std::string_view()};
   WARDEN_RETURN_IF_ERROR(ForEachEntry(source.database(), visitor, stop, progress));
   return merge.Finish(source.contents().compaction().revision);
 }

@@ -38,6 +38,9 @@ struct RecordEdits {
   using Add = std::function<Status(std::string_view key, std::string_view value)>;
   std::function<Status(const Add& add)> more;
   bool drops_all = false;  // the records of the snapshot are not even read
+  // The output is the snapshot's own file, continued at `database_bytes`. Its records stay where
+  // they are, so none can be dropped, and WrittenDatabase does not count them.
+  bool is_in_place = false;
 };
 
 // Writes into `output`, which is new and empty and is not synced here. Pages are of the snapshot's

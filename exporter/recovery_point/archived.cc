@@ -15,6 +15,7 @@
 #include "exporter/offsite/rebuild.h"
 #include "exporter/offsite/store.h"
 #include "exporter/recovery_point/backup_index.h"
+#include "exporter/recovery_point/download_directory.h"
 #include "exporter/recovery_point/lookup.h"
 #include "exporter/recovery_point/other_clusters.h"
 #include "exporter/recovery_point/snapshot_file.h"
@@ -356,11 +357,18 @@ Result<backup::Manifest> ArchivedStates::Publish(const archive::FoundMoment& fou
       .env = env_,
       .keys = keys_,
       .quota_bytes = quota_bytes ? quota_bytes : access_.cluster.quota_backend_bytes,
-      .meter = env_.progress.Measure("snapshot"),
-      .verified = access_.fetch.verified.get()};
-  return preview == nullptr
-             ? archive::AssembleBackup(backup_dir_, reader(), found, context)
-             : archive::PreviewBackup(backup_dir_, reader(), found, *preview, context);
+      .verified = access_.fetch.verified.get(),
+      .consumes_base = fetched_.contains(found.base.manifest.id) &&
+                       IsDownloadDirectory(DirectoryOf(found.base))};
+  if (preview != nullptr)
+    return archive::PreviewBackup(backup_dir_, reader(), found, *preview, context);
+  Result<backup::Manifest> published =
+      archive::AssembleBackup(backup_dir_, reader(), found, context);
+  if (published.ok() || !context.consumes_base || env_.stop.stop_requested()) return published;
+  // With other codes, the caller could fall back on a base that no longer exists.
+  const Result<bool> has_base = Exists(env_.files, backup_dir_ / found.base.manifest.file);
+  return has_base.ok() && *has_base ? published
+                                    : published.error().WithCode(Code::kFailedPrecondition);
 }
 
 Result<ScratchFile> ArchivedStates::WriteScratch(const archive::FoundMoment& found,
@@ -379,7 +387,7 @@ Result<ScratchFile> ArchivedStates::WriteScratch(const archive::FoundMoment& fou
        .path = file.path(),
        .past = archive::ChoosePast(reader(), found, access_.cluster.quota_backend_bytes),
        .stop = env_.stop,
-       .progress = env_.progress.Measure("snapshot")}));
+       .progress = &env_.progress}));
   return file;
 }
 

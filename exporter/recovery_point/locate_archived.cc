@@ -138,11 +138,9 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
                             TemporaryDirectory::Create(env.files, ScratchDirectory()));
   }
   WARDEN_ASSIGN_OR_RETURN(const archive::Moment wanted, MomentOf(request));
-  offsite::FetchOptions fetch = request.fetch;
-  fetch.verified = found.verified;
   ArchiveAccess access{.cluster = *request.cluster,
                        .destination = destination,
-                       .fetch = fetch,
+                       .fetch = request.fetch,
                        .scratch = found.scratch ? found.scratch->path() : "",
                        .search = offsite::CopySearch{wanted.revision, wanted.time},
                        .known_base = request.known_base};
@@ -150,7 +148,12 @@ Result<bool> LocateAt(const Request& request, const std::string& destination, At
   if (request.destination.empty() && !request.target.given()) {
     access.response_timeout = kReportAnswerTime;
   }
-  auto opened = ArchivedStates::Open(std::move(access), env);
+  const auto open = [&]() -> Result<std::shared_ptr<ArchivedStates>> {
+    if (request.listed && !wanted.revision) return request.listed;
+    WARDEN_ASSIGN_OR_RETURN(auto states, ArchivedStates::Open(std::move(access), env));
+    return std::shared_ptr<ArchivedStates>(std::move(states));
+  };
+  const auto opened = open();
   const bool is_configured = request.cluster->backup->archive.has_value();
   if (!opened.ok() && is_configured) return opened.error().WithContext("read the archive");
   if (!opened.ok() || ((*opened)->empty() && !(is_configured && request.target.by_time()))) {

@@ -53,7 +53,6 @@ Status CheckQuarantine(const Request& request, const Location& found) {
 Result<CopyRequest> PrepareFetch(const Request& request, const std::string& name, const Env& env,
                                  Location& found) {
   CopyRequest copy{.cluster = *request.cluster, .name = name, .fetch = request.fetch};
-  copy.fetch.verified = found.verified;
   if (request.writes_backup_dir()) return copy;
   WARDEN_ASSIGN_OR_RETURN(found.scratch, TemporaryDirectory::Create(env.files, ScratchDirectory()));
   copy.scratch = found.scratch->path();
@@ -297,7 +296,9 @@ void NoteRisks(const Findings& remarks, ProgressSink& progress) {
 }
 
 Status ResolveAndLocate(Request request, const Locator& locate, const Env& env, Location& found) {
+  request.fetch.verified = found.verified;
   WARDEN_ASSIGN_OR_RETURN(const Resolution resolution, Resolve(request, env));
+  request.listed = resolution.listed;
   const bool needs_certainty = request.needs_certainty || request.is_for_restore;
   found.doubt = resolution.doubt;
   if (needs_certainty && !found.doubt.ok()) {

@@ -30,6 +30,8 @@
 
 namespace warden::recovery_point {
 
+class ArchivedStates;
+
 struct Request {
   std::string source;  // a file, the id of a backup, or "latest"
   RecoveryTarget target = {};
@@ -65,6 +67,7 @@ struct Request {
 
   // The timeline that the words above mean, once they have been resolved (resolve.h).
   std::optional<Timeline> timeline = {};
+  std::shared_ptr<ArchivedStates> listed = {};  // see Resolution::listed
 
   bool writes_backup_dir() const { return is_for_restore && !is_preview; }
 };

@@ -13,6 +13,7 @@
 #include "exporter/offsite/sharing.h"
 #include "exporter/recovery_point/archived.h"
 #include "exporter/recovery_point/backup_index.h"
+#include "exporter/recovery_point/download_directory.h"
 #include "exporter/recovery_point/lookup.h"
 
 namespace warden::recovery_point {
@@ -70,7 +71,7 @@ Status AskAmong(const std::string& conflict, const Timelines& rivals, const Choi
 // The timelines of the backup directory, alone or together with one destination.
 struct TimelineView {
   std::unique_ptr<TemporaryDirectory> scratch;
-  std::unique_ptr<ArchivedStates> states;
+  std::shared_ptr<ArchivedStates> states;
   Timelines all;
   Timelines candidates;
 
@@ -88,10 +89,10 @@ struct TimelineView {
   }
 };
 
-Result<TimelineView> OpenView(ArchiveAccess access, const Transitions& transitions,
-                              const Env& env) {
+Result<TimelineView> OpenView(ArchiveAccess access, const Transitions& transitions, const Env& env,
+                              bool writes_backup_dir = false) {
   TimelineView view;
-  if (!access.destination.empty()) {
+  if (!access.destination.empty() && !writes_backup_dir) {
     WARDEN_ASSIGN_OR_RETURN(view.scratch,
                             TemporaryDirectory::Create(env.files, ScratchDirectory()));
     access.scratch = view.scratch->path();
@@ -154,13 +155,19 @@ class Resolver {
     return request_.is_for_restore || has_daemon != true;
   }
 
+  // In a download directory, the search for the newest state would repeat the same listing.
+  bool SharesListing() const {
+    return request_.writes_backup_dir() && !request_.destination.empty() && !is_named() &&
+           !request_.target.given() && IsDownloadDirectory(config_.directory);
+  }
+
   Result<TimelineView> Open(const std::string& destination) const {
     ArchiveAccess access{
         .cluster = *request_.cluster, .destination = destination, .fetch = request_.fetch};
     // The newest manifests are enough, unless an older timeline is wanted.
     if (!is_named() && !transitions_.loss) access.search.emplace();
     if (request_.destination.empty()) access.response_timeout = kReportAnswerTime;
-    return OpenView(std::move(access), transitions_, env_);
+    return OpenView(std::move(access), transitions_, env_, SharesListing());
   }
 
   void Consult(const config::DestinationConfig& destination) {
@@ -185,6 +192,7 @@ class Resolver {
     if (!request_.destination.empty()) {
       remote_ = Open(request_.destination).IgnoreError(kIfUnread);
       if (!remote_) return;
+      if (SharesListing()) resolution_.listed = remote_->states;
     }
     for (const config::DestinationConfig& each : config_.destinations) {
       if (request_.destination.empty() && MustConsult(each)) Consult(each);

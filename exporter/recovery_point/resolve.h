@@ -21,6 +21,8 @@ struct Resolution {
   // If not ok, `timeline` is only a guess, and the remedy lists the choices.
   Status doubt = {};
   Findings remarks = {};
+  // The request's destination, opened so that the search need not list it again; may be null.
+  std::shared_ptr<ArchivedStates> listed = {};
 };
 
 // What to look up at the timeline's location for the user's `name`. "latest" stays as it is if it

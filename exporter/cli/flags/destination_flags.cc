@@ -11,7 +11,7 @@
 #include "exporter/base/text.h"
 #include "exporter/cli/output/output.h"
 #include "exporter/offsite/url.h"
-#include "exporter/restore/run/succession.h"
+#include "exporter/recovery_point/download_directory.h"
 #include "exporter/setup/destination.h"
 #include "exporter/setup/target.h"
 
@@ -110,7 +110,7 @@ Result<config::ValidConfig> DestinationFlags::Load(Console& console) {
   WARDEN_ASSIGN_OR_RETURN(scratch_, TemporaryDirectory::Create(files_, ScratchDirectory()));
   if (keeps_snapshots_) {
     download_directory_ =
-        ScratchDirectory() / (restore::kDownloadDirectoryPrefix +
+        ScratchDirectory() / (recovery_point::kDownloadDirectoryPrefix +
                               backup::MakeId(SystemClock().Now(), std::random_device()()));
     WARDEN_RETURN_IF_ERROR(files_.MakeDirectories(download_directory_));
   }

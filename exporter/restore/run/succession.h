@@ -14,9 +14,6 @@
 
 namespace warden::restore {
 
-// Begins the name of a directory that holds a downloaded snapshot only until it is restored.
-inline constexpr const char* kDownloadDirectoryPrefix = "etcd-warden-fetched-";
-
 // The cluster that the plan makes; `from` is 0 if the plan does not know which one it was.
 backup::RestoredCluster SuccessorOf(const Plan& plan, WallTime at);
 

@@ -135,6 +135,43 @@ WrittenTree WriteAndCheck(const WrittenBuckets& buckets, std::uint32_t page_size
   return ExpectWhole(WriteDatabase(buckets, page_size), buckets);
 }
 
+// Appends a database to `old_bytes`, with one more key in each bucket.
+std::string AppendSharing(const std::string& old_bytes) {
+  const MemoryFile old_file(old_bytes);
+  Findings findings;
+  const Database old = *Database::Open(old_file, old_file.size(), findings);
+  PageSet seen(old.meta().page_count);
+  testing::MemoryFiles files;
+  EXPECT_TRUE(files.MakeDirectories("/disk").ok());
+  const auto file = files.Create("/disk/db");
+  EXPECT_TRUE((*file)->Append(std::as_bytes(std::span(old_bytes))).ok());
+  Writer writer(**file, old);
+  for (const Bucket& bucket : TreeWalker({old, findings, seen, {}}).ReadBuckets()) {
+    EXPECT_TRUE(writer.BeginBucket(bucket.name, bucket.sequence).ok());
+    EXPECT_TRUE(writer.ShareEntries(old, bucket).ok());
+    EXPECT_TRUE(writer.Add("~new", "value").ok());
+    EXPECT_EQ(writer.ShareEntries(old, bucket).code(), Code::kInvalidArgument);
+    EXPECT_TRUE(writer.EndBucket().ok());
+  }
+  EXPECT_TRUE(writer.Finish().ok());
+  return *files.ReadAll("/disk/db", 1ULL << 30);
+}
+
+TEST(Writer, SharesTheLeavesOfTreesOfAnyDepth) {
+  for (const int count : {0, 1, 3, 50, 5'000}) {
+    SCOPED_TRACE(count);
+    WrittenBuckets buckets = {{"a", {}}};
+    for (int i = 0; i < count; ++i) buckets["a"][std::to_string(i)] = std::string(400, 'v');
+    const std::string old_bytes = WriteDatabase(buckets, 1024);
+    const MemoryFile file(AppendSharing(old_bytes));
+    buckets["a"]["~new"] = "value";
+    const Checked checked = Check(file, file.size());
+    EXPECT_EQ(checked.findings, Lines());
+    EXPECT_TRUE(checked.buckets == buckets);
+    EXPECT_LE(file.size() - old_bytes.size(), old_bytes.size() / 20 + 4096);
+  }
+}
+
 // `count` keys of so many bytes, and values.
 Values Sized(int count, std::size_t key_bytes, std::size_t value_bytes) {
   Values values;

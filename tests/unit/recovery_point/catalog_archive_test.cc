@@ -12,6 +12,7 @@
 #include "exporter/history/change_log.h"
 #include "exporter/offsite/offload.h"
 #include "exporter/offsite/relocate.h"
+#include "exporter/recovery_point/download_directory.h"
 #include "tests/unit/archive/recorded.h"
 #include "tests/unit/recovery_point/backup_directory_fixture.h"
 
@@ -195,6 +196,39 @@ TEST_P(SeededArchiveCatalogTest, FindsEveryStateOrNamesTheNearest) {
   for (std::int64_t revision = first_; revision <= history_.last(); ++revision) {
     ExpectFindsOrNamesNearest(revision);
   }
+}
+
+TEST_P(SeededArchiveCatalogTest, OnlyADownloadDirectoryGivesUpTheBaseOfARestore) {
+  history_.Play(4);
+  const backup::Manifest base = writer_.AddBackup(history_, clock_.Now());
+  history_.Play(20);
+  writer_.Record(history_, *base.revision, Seed() + 100);
+  clock_.Advance(std::chrono::hours(1));
+  ASSERT_EQ(Copy().message(), "");
+  ASSERT_EQ(CopySegments().message(), "");
+  // The history fits only into the larger quota, and is otherwise compacted into a new file.
+  const auto restore_into = [&](const std::string& name, std::uint64_t quota_bytes) {
+    cluster_.backup->directory = dir_ / name;
+    std::filesystem::create_directory(dir_ / name);
+    const auto point = Open({.source = "latest",
+                             .cluster = &cluster_,
+                             .destination = destination_.name,
+                             .is_for_restore = true,
+                             .opens_keys = true,
+                             .quota_bytes = quota_bytes},
+                            Recovery());
+    EXPECT_EQ(point.status().message(), "");
+    if (!point.ok()) return std::uint64_t{0};
+    EXPECT_TRUE(snapshot::VerifyFile(posix_, point->location.path, {})->ok());
+    for (const auto& [key, value] : ExpectedAt(history_.last()))
+      EXPECT_EQ(*point->snapshot->ValueAt(key, history_.last()), value);
+    EXPECT_EQ(posix_.Stat(dir_ / name / base.file).ok(), !IsDownloadDirectory(name));
+    return point->location.manifest->size_bytes;
+  };
+  const std::string downloads = kDownloadDirectoryPrefix;
+  const std::uint64_t rewritten = restore_into("configured", 1 << 30);
+  EXPECT_GT(restore_into(downloads + "appended", 1 << 30), rewritten);
+  EXPECT_LE(restore_into(downloads + "compacted", 1), rewritten);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, SeededArchiveCatalogTest, ::testing::Range(1, 9));
