@@ -69,10 +69,12 @@ class Verifier {
   Result<DirectoryVerification> Run() {
     CheckFiles();
     const std::string wal = WalBytes(options_.cluster, self_, options_.database.target);
-    CheckBytes("log", layout_.wal_file, wal, kWalFileBytes);
+    auto log = std::async(std::launch::async,
+                          [&] { CheckBytes("log", layout_.wal_file, wal, kWalFileBytes); });
     const std::string snap = SnapFileBytes(options_.cluster, options_.database.target);
     CheckBytes("snap_file", layout_.snap_file, snap, snap.size());
     Status read = InspectDatabase();
+    log.get();
     // The snapshot was read meanwhile.
     Result<Expectation> expected = expecting_.get();
     if (!expected.ok()) return expected.error().WithContext("the snapshot");
@@ -348,6 +350,7 @@ Result<DirectoryVerification> VerifyDirectory(Files& files, const SnapshotFile& 
   auto expected = std::async(std::launch::async, [&] {
     return ReadExpectation(snapshot, edits, how.known_hash, how.stop);
   });
+  if (how.write) WARDEN_RETURN_IF_ERROR(how.write());
   return Verifier(files, options, edits, *self, how, std::move(expected)).Run();
 }
 

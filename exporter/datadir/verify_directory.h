@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -50,6 +51,9 @@ struct VerifyDirectoryOptions {
   std::optional<std::uint32_t> known_hash;
   // Pages behind the last that was ever used are no problem: a tool copies them.
   bool spare_pages = false;
+  // If set, it is called first to write the directory, while another thread reads the snapshot. Its
+  // failure is that of the verification.
+  std::function<Status()> write = {};
 };
 
 // `options` are those with which the directory was written. Fails if the snapshot cannot be read or

@@ -136,11 +136,11 @@ Status MemberSteps::Check(const AgentRequest& request) const {
   const Files::Path plan_file = snapshot.parent_path() / "plan.json";
   WARDEN_RETURN_IF_ERROR(WriteAtomically(env.files, plan_file, request.journal->plan));
   // The plan has the expected hash. After a revision bump, it must be computed from the snapshot.
-  WARDEN_ASSIGN_OR_RETURN(
-      const restore::Reference reference,
-      restore::LoadReference(
-          {.plan_file = plan_file.string(), .snapshot_file = plan.bump ? snapshot.string() : ""},
-          env));
+  // The first stage has verified that file, and later damage could only make the check fail.
+  const restore::ReferenceOptions options{.plan_file = plan_file.string(),
+                                          .snapshot_file = plan.bump ? snapshot.string() : "",
+                                          .is_verified = true};
+  WARDEN_ASSIGN_OR_RETURN(const restore::Reference reference, restore::LoadReference(options, env));
   const auto cluster = etcd::MakeCluster(access, env.clock);
   const auto reads = etcd::MakeReads(access, env.clock);
   const Findings report = restore::CompareWithReference(

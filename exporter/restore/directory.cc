@@ -19,14 +19,17 @@ Status WriteVerified(const Plan& plan, const datadir::DirectoryOptions& staged,
       recovery_point::Unpack(env.files, plan.snapshot.file, identity_file, env.progress, env.stop));
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<SnapshotSource> source,
                           SnapshotSource::Open(env.files, file.path(), plan, env.stop));
-  WARDEN_RETURN_IF_ERROR(datadir::WriteDataDirectory(env.files, source->file(), staged, env.stop,
-                                                     env.progress.Measure("write the database"))
-                             .status);
-  WARDEN_RETURN_IF_ERROR(source->CheckDigest());
+  const auto write = [&]() -> Status {
+    WARDEN_RETURN_IF_ERROR(datadir::WriteDataDirectory(env.files, source->file(), staged, env.stop,
+                                                       env.progress.Measure("write the database"))
+                               .status);
+    return source->CheckDigest();
+  };
   WARDEN_ASSIGN_OR_RETURN(
       const datadir::DirectoryVerification verification,
-      datadir::VerifyDirectory(env.files, source->file(), staged,
-                               {.stop = env.stop, .known_hash = plan.RestoredFacts().hash}));
+      datadir::VerifyDirectory(
+          env.files, source->file(), staged,
+          {.stop = env.stop, .known_hash = plan.RestoredFacts().hash, .write = write}));
   if (verification.ok()) return {};
   return {Code::kDataLoss, "the written files are invalid: " + FirstProblem(verification.checks)};
 }

@@ -339,6 +339,7 @@ Result<Plan> CreatePlan(PlanOptions options, const Env& env) {
       point.file.Named(AddClients(point.file.path(), options, api_server, env, facts)));
   WARDEN_ASSIGN_OR_RETURN(Plan plan, MakePlan(facts, cluster_options, env.clock.Now()));
   plan.assumes_data_dirs = assumes_data_dirs;
+  plan.verified_file = facts.verified_file;
   plan.point = point.location.point;
   if (plan.point) plan.point->revision = plan.restored_revision();
   if (!installed.ok()) {

@@ -24,6 +24,11 @@ Result<Reference> LoadReference(const ReferenceOptions& options, const Env& env)
                                                 .fetch = {.identity_file = options.identity_file},
                                                 .is_plain_file = true},
                                                env));
+  if (plan && options.is_verified) {
+    WARDEN_ASSIGN_OR_RETURN(point.snapshot,
+                            recovery_point::SnapshotFile::Open(env.files, point.file));
+    return Reference{.expected = ExpectedOf(*plan), .source = std::move(point)};
+  }
   const Result<ReadFacts> read = GatherFacts(
       env.files, point.file.path(), std::nullopt,
       {.stop = env.stop, .progress = env.progress.Measure(point.file.name().filename().string())});

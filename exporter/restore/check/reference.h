@@ -16,6 +16,7 @@ struct ReferenceOptions {
   std::string plan_file = {};
   std::string snapshot_file = {};
   Files::Path identity_file = {};
+  bool is_verified = false;  // the caller has compared the snapshot with the plan's digest
 };
 
 struct Reference {

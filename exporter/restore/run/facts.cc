@@ -1,6 +1,8 @@
 #include "exporter/restore/run/facts.h"
 
 #include <algorithm>
+#include <future>
+#include <limits>
 #include <memory>
 #include <utility>
 
@@ -79,14 +81,15 @@ SnapshotFacts FactsOf(const snapshot::Verification& verification) {
 
 // nullopt where no file can tell: with some compactions it depends on the member.
 Result<std::optional<std::uint32_t>> HashOf(Files& files, const Files::Path& path,
-                                            const SnapshotFacts& facts,
                                             const std::stop_token& stop) {
   WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file,
                           snapshot::OpenStoredFile(files, path));
+  WARDEN_ASSIGN_OR_RETURN(const FileState state, file->State());
+  WARDEN_ASSIGN_OR_RETURN(const snapshot::Extent extent, snapshot::ExtentOf(state.size_bytes));
   WARDEN_ASSIGN_OR_RETURN(const mvcc::KeySpace keys,
-                          mvcc::KeySpace::Open(*file, facts.database_bytes));
-  const Result<std::uint32_t> hash =
-      mvcc::HashKv(keys, facts.revision, facts.compact_revision, stop);
+                          mvcc::KeySpace::Open(*file, extent.database_bytes));
+  const Result<std::uint32_t> hash = mvcc::HashKv(keys, std::numeric_limits<std::int64_t>::max(),
+                                                  keys.contents().compaction().revision, stop);
   if (hash.ok()) return std::optional(*hash);
   if (hash.error().code() == Code::kFailedPrecondition) return std::optional<std::uint32_t>();
   return hash.error();
@@ -118,12 +121,15 @@ Result<ReadFacts> GatherFacts(Files& files, const Files::Path& path,
                               const std::optional<backup::Manifest>& manifest,
                               const snapshot::VerifyOptions& options, const Files::Path& packed) {
   const Files::Path& kept = packed.empty() ? path : packed;
+  // SHA-256 keeps one core busy for longer than everything else takes on another.
+  auto hash = std::async(std::launch::async, [&] { return HashOf(files, path, options.stop); });
   WARDEN_ASSIGN_OR_RETURN(snapshot::Verification verification,
                           snapshot::VerifyFile(files, path, options));
   if (!verification.ok()) {
     return Status(Code::kDataLoss, path.string() + " is damaged: " + verification.FirstFinding());
   }
   ReadFacts read;
+  read.verified_file = verification.state;
   const snapshot::Origin origin =
       OriginOf(files, kept, verification.sha256, manifest, read.remarks);
   read.members = snapshot::SettleMembers(origin, verification.inspection->contents);
@@ -135,7 +141,7 @@ Result<ReadFacts> GatherFacts(Files& files, const Files::Path& path,
   facts.cluster_id = origin.cluster_id;
   facts.etcd_version = origin.etcd_version;
   facts.taken = origin.taken;
-  WARDEN_ASSIGN_OR_RETURN(facts.hash, HashOf(files, path, facts, options.stop));
+  WARDEN_ASSIGN_OR_RETURN(facts.hash, hash.get());
   if (manifest) {
     WARDEN_RETURN_IF_ERROR(CompareWithManifest(*manifest, facts));
     facts.backup_id = manifest->id;

@@ -24,6 +24,7 @@ struct ReadFacts {
   std::optional<MomentFacts> moment = {};
   bool may_have_claims = false;  // If it is false, mvcc::FindClaims is not worth its reading.
   recovery_point::LeaderDecision leaders = {};
+  std::optional<FileState> verified_file = {};
 };
 
 // Verifies the file to level 2, and with a manifest that it is the backup of that manifest. Without

@@ -113,6 +113,9 @@ struct Plan {
   std::string distribution = {};
   // The state that is restored. nullopt: the snapshot has no manifest, or the plan is an older one.
   std::optional<recovery_point::ResolvedPoint> point = {};
+  // The snapshot file as this process has verified it. Not stored, because a plan's snapshot may
+  // have been copied by the time that the plan is read.
+  std::optional<FileState> verified_file = {};
 
   // nullptr if no member has that name.
   const MemberDirectories* PlaceOf(std::string_view name) const;

@@ -184,11 +184,13 @@ class Preparation {
   }
 
   Status WriteAndProve(SnapshotSource& source, const FileOwner& owner) {
-    WARDEN_RETURN_IF_ERROR(WriteStaging(options_, env_, journal_, source));
+    Status written;
+    const auto write = [&] { return written = WriteStaging(options_, env_, journal_, source); };
     // Hashing the snapshot can take longer than all other steps together, so verify meanwhile.
     // A wrong digest is reported first, because it explains a failed verification.
     Journal verified = journal_;
-    Status verification = ProveStaging(options_.plan, env_, verified, source);
+    Status verification = ProveStaging(options_.plan, env_, verified, source, write);
+    WARDEN_RETURN_IF_ERROR(written);
     WARDEN_RETURN_IF_ERROR(source.CheckDigest());
     journal_ = std::move(verified);
     if (!verification.ok()) return verification;

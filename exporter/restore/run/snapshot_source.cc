@@ -51,12 +51,18 @@ SnapshotSource::SnapshotSource(Files::Path path, std::unique_ptr<ReadableFile> f
       file_(std::move(file)),
       plan_(plan),
       stops_(stop, [this] { stop_.request_stop(); }) {
-  digest_ = std::async(std::launch::async, [this] {
+  digest_ = std::async(IsVerified() ? std::launch::deferred : std::launch::async, [this] {
     return DigestOf(*file_, plan_.snapshot.size_bytes, stop_.get_token());
   });
 }
 
+bool SnapshotSource::IsVerified() const {
+  const Result<FileState> state = file_->State();
+  return state.ok() && *state == plan_.verified_file;
+}
+
 Status SnapshotSource::CheckDigest() {
+  if (IsVerified()) return {};
   WARDEN_ASSIGN_OR_RETURN(const std::string digest, digest_.get());
   if (digest == plan_.snapshot.sha256) return {};
   return {Code::kDataLoss, path_.string() +

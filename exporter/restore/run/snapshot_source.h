@@ -14,7 +14,8 @@
 
 namespace warden::restore {
 
-// The file's digest is computed from the beginning, on a thread of its own. Not thread-safe.
+// The file's digest is computed from the beginning, on a thread of its own, unless the file is
+// still Plan::verified_file. Not thread-safe.
 class SnapshotSource {
  public:
   // kDataLoss if the file cannot be the plan's, by its size. `plan` outlives it.
@@ -34,6 +35,8 @@ class SnapshotSource {
   Status CheckDigest();
 
  private:
+  bool IsVerified() const;
+
   const Files::Path path_;
   const std::unique_ptr<ReadableFile> file_;
   const Plan& plan_;

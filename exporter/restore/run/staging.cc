@@ -110,15 +110,21 @@ Status WriteStaging(const RunOptions& options, const Env& env, const Journal& jo
   return RunTool(command, env.After(options.tool_timeout));
 }
 
-Status ProveStaging(const Plan& plan, const Env& env, Journal& journal, SnapshotSource& source) {
+Status ProveStaging(const Plan& plan, const Env& env, Journal& journal, SnapshotSource& source,
+                    const std::function<Status()>& write) {
   WARDEN_ASSIGN_OR_RETURN(const datadir::DirectoryOptions staged, StagedOptions(plan, journal));
-  env.progress.Detail("verifying " + staged.path.string());
+  const auto begin = [&]() -> Status {
+    if (write) WARDEN_RETURN_IF_ERROR(write());
+    env.progress.Detail("verifying " + staged.path.string());
+    return {};
+  };
   WARDEN_ASSIGN_OR_RETURN(datadir::DirectoryVerification verification,
                           datadir::VerifyDirectory(env.files, source.file(), staged,
                                                    {.threads = 2,
                                                     .stop = env.stop,
                                                     .known_hash = plan.RestoredFacts().hash,
-                                                    .spare_pages = IsByTool(journal)}));
+                                                    .spare_pages = IsByTool(journal),
+                                                    .write = begin}));
   if (IsByTool(journal)) JudgeAsOfTool(env.files, staged, plan, journal, verification);
   journal.verification = ToJson(verification);
   for (const Finding& check : verification.checks) {

@@ -2,6 +2,8 @@
 // proven, handed over to its owner, removed again.
 #pragma once
 
+#include <functional>
+
 #include "exporter/base/files.h"
 #include "exporter/base/result.h"
 #include "exporter/restore/run/journal.h"
@@ -16,8 +18,9 @@ Status WriteStaging(const RunOptions& options, const Env& env, const Journal& jo
                     SnapshotSource& source);
 
 // Reads all of it anew, whoever wrote it and whenever; the journal keeps what was found. kDataLoss:
-// it is not what was to be. Else as VerifyDirectory.
-Status ProveStaging(const Plan& plan, const Env& env, Journal& journal, SnapshotSource& source);
+// it is not what was to be. Else as VerifyDirectory, which also gets `write`.
+Status ProveStaging(const Plan& plan, const Env& env, Journal& journal, SnapshotSource& source,
+                    const std::function<Status()>& write = {});
 
 // Gives all of it to the owner, on stable storage when it returns.
 Status HandOver(const RunOptions& options, const Env& env, const Journal& journal,

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "exporter/restore/check/reference.h"
+#include "exporter/restore/run/snapshot_source.h"
 #include "tests/unit/recovery_point/backup_directory_fixture.h"
 #include "tests/unit/support/has_parts.h"
 #include "tests/unit/support/no_resolver.h"
@@ -129,6 +130,23 @@ TEST_F(PlannerTest, NeverWritesOverAnotherPlan) {
   ASSERT_TRUE(PublishPlan(posix_, first, path, clock_.Now()).ok());
   EXPECT_EQ(PublishPlan(posix_, second, path, clock_.Now()).code(), Code::kAlreadyExists);
   EXPECT_EQ(LoadPlan(posix_, path)->cluster.id, first.cluster.id);
+}
+
+TEST_F(PlannerTest, TheSnapshotIsHashedAgainUnlessThisProcessHasVerifiedIt) {
+  const backup::Manifest stored = Store(1);
+  Plan plan = *PlanFrom("latest");
+  plan.snapshot.sha256 = std::string(plan.snapshot.sha256.size(), '0');  // reveals any hashing
+  const auto open = [&](const Plan& of) {
+    return *SnapshotSource::Open(posix_, PathOf(stored), of, {});
+  };
+  EXPECT_TRUE(open(plan)->CheckDigest().ok());
+  EXPECT_EQ(open(*ParsePlan(DumpJson(ToJson(plan))))->CheckDigest().code(), Code::kDataLoss);
+
+  const auto opened_earlier = open(plan);
+  const auto modified = std::filesystem::last_write_time(PathOf(stored));
+  std::filesystem::last_write_time(PathOf(stored), modified + Seconds(1));
+  EXPECT_EQ(opened_earlier->CheckDigest().code(), Code::kDataLoss);
+  EXPECT_EQ(open(plan)->CheckDigest().code(), Code::kDataLoss);
 }
 
 TEST_F(PlannerTest, AReferenceAcceptsOnlyTheSnapshotOfItsPlan) {
