@@ -93,6 +93,7 @@ class Agent {
     const std::vector<std::string>& urls = request.member.peer_urls;
     if (!urls.empty() && urls != MemberOf(etcd_).peer_urls) etcd_.peer_urls = urls;
     const etcd::ClusterOptions access = AccessTo(request.members);
+    progress_.set_measures(request.step == Step::kAdvance);
     switch (request.step) {
       case Step::kQueryCluster: {
         LiveView view = QueryCluster(local_access_, env_.clock, stop_);

@@ -302,6 +302,12 @@ Result<ParsedJson> AgentPool::Exchange(std::size_t index, const AgentRequest& re
     status = message.status();
     if (!status.ok()) break;
     if (const ParsedJson* result = FindField(message->head, "result")) return *result;
+    if (const auto done = FindInteger(message->head, "bytes_done")) {
+      const std::int64_t total = FindInteger(message->head, "bytes_total").value_or(0);
+      if (call.progress)
+        call.progress(static_cast<std::uint64_t>(*done), static_cast<std::uint64_t>(total));
+      continue;
+    }
     if (!message->head.contains("control") && !message->head.contains("format")) {
       std::string hidden = Relay(index, message->head, call.shows_steps);
       if (hidden.empty() || std::ranges::count(kChanges, request.step) == 0) continue;

@@ -61,6 +61,7 @@ class AgentPool {
     // Runs after the request is sent, to send a file.
     std::function<Status(remote::Link&)> send = {};
     Files::Path receive = {};  // where to store a file that precedes the result
+    ByteProgress progress = {};
   };
   // Fills in `request.member`, sends the request and waits for the result. Returns kUnavailable if
   // the member's host was not inspected.

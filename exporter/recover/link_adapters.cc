@@ -20,6 +20,14 @@ CommandPrinter MemberProgress::printer() const {
   };
 }
 
+ByteProgress MemberProgress::Measure(const std::string& /*task*/) {
+  if (!measures_) return {};
+  return [this](std::uint64_t done, std::uint64_t total) {
+    if (link().is_broken()) return;
+    link().Send({{"bytes_done", done}, {"bytes_total", total}}).IgnoreError("the step must finish");
+  };
+}
+
 void ControlRequest::ListFields(RecordFields& fields) {
   fields("control", Named{control, machine::ControlName, machine::Control::kRelease});
 }
@@ -30,7 +38,7 @@ Result<std::string> LinkSupervisor::Execute(machine::Control control) {
 
 Status ServeLink(remote::Link& link, const std::string& version, const std::stop_token& stop,
                  const std::function<Result<Json>(const ParsedJson&)>& handler) {
-  WARDEN_RETURN_IF_ERROR(link.Send({{"version", version}}));
+  WARDEN_RETURN_IF_ERROR(link.Send({{"version", version}, {remote::kAcceptsZstdField, true}}));
   while (!stop.stop_requested() && !link.is_broken()) {
     const Result<remote::Message> message = link.Receive();
     if (!message.ok()) break;

@@ -39,6 +39,12 @@ class MemberProgress final : public LinkProgress {
  public:
   using LinkProgress::LinkProgress;
   CommandPrinter printer() const override;
+  // Progress is sent only on request, because it would end a file that the agent is to send.
+  void set_measures(bool measures) { measures_ = measures; }
+  ByteProgress Measure(const std::string& task) override;
+
+ private:
+  bool measures_ = false;
 };
 
 // Asks the operator's command to act on a pod or container, because a helper has no access to the

@@ -94,8 +94,9 @@ Status RestoreCoordinator::Distribute(const Indexes& members, const Decision& de
   return Record(members, Stage::kPrepared, journal);
 }
 
-Status RestoreCoordinator::Advance(std::size_t member, const AgentRequest& request) {
-  WARDEN_RETURN_IF_ERROR(agents_.Ask(member, request).status());
+Status RestoreCoordinator::Advance(std::size_t member, const AgentRequest& request,
+                                   const ByteProgress& progress) {
+  WARDEN_RETURN_IF_ERROR(agents_.Ask(member, request, {.progress = progress}).status());
   if (request.stage != Stage::kChecking ||
       HasLeftCluster(agents_.survey(), member, request.journal.value().cluster_id)) {
     return {};
@@ -140,10 +141,16 @@ Status RestoreCoordinator::Restore(const Indexes& members, const Decision& decis
     // From the first written file on, the restore must be continued or undone.
     const Stage reached = std::max({each.stage, journal.stage, Stage::kStopping});
     WARDEN_RETURN_IF_ERROR(Record(members, reached, journal));
+    const ByteProgress meter =
+        each.stage == Stage::kPrepared ? env_.progress.Measure("write") : ByteProgress();
+    std::atomic<std::uint64_t> written = 0;
     const auto advance = [&](std::size_t i) {
       AgentRequest request = RequestFor(Step::kAdvance, i, decision, journal);
       request.stage = each.stage;
-      return Advance(i, request);
+      std::uint64_t counted = 0;
+      return Advance(i, request, [&](std::uint64_t done, std::uint64_t total) {
+        if (meter) meter(written += done - std::exchange(counted, done), total * members.size());
+      });
     };
     Status done = agents_.RunOnAll(each.title, members, advance, OutcomeOf(each.stage));
     // Compare only now, because clients may write once this stage is over.

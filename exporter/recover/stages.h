@@ -42,7 +42,8 @@ class RestoreCoordinator {
 
  private:
   Status Record(const Indexes& members, Stage stage, Journal& journal);
-  Status Advance(std::size_t member, const AgentRequest& request);
+  Status Advance(std::size_t member, const AgentRequest& request,
+                 const ByteProgress& progress = {});
   Status Compare(const Indexes& members, const Journal& journal);
   // `journal` has the stage from before the undo.
   Status RevertUndo(const Indexes& members, Journal journal);

@@ -153,6 +153,7 @@ Status Connection::Handshake(const OwnBinary& binary) {
   }
   if (!greeting.ok()) return End(greeting.error());
   version_ = FindString(greeting->head, "version").value_or("");
+  if (greeting->head.contains(kAcceptsZstdField)) link_.EnableCompression();
   heartbeats_ = std::jthread([this](const std::stop_token& stop) {
     while (!stop.stop_requested() && link_.SendHeartbeat().ok()) Pause(kHeartbeat, stop);
   });

@@ -1,6 +1,9 @@
 #include "exporter/remote/link.h"
 
+#include <zstd.h>
+
 #include <algorithm>
+#include <memory>
 #include <span>
 #include <utility>
 
@@ -12,6 +15,20 @@ namespace {
 constexpr std::size_t kChunkBytes = 256UL << 10;
 constexpr std::size_t kHeadBytesMax = 4UL << 20;
 constexpr const char* kInterruptField = "interrupt";
+constexpr const char* kZstdField = "zstd";
+// This level is about as fast as SSH's encryption, and shrinks Kubernetes objects several times.
+constexpr int kChunkZstdLevel = 1;
+
+Status AppendChunk(const Message& chunk, std::string& buffer, WritableFile& file) {
+  std::string_view bytes = chunk.payload;
+  if (chunk.head.contains(kZstdField)) {
+    const std::size_t size =
+        ZSTD_decompress(buffer.data(), buffer.size(), bytes.data(), bytes.size());
+    if (ZSTD_isError(size) != 0) return {Code::kDataLoss, "the file was damaged in transit"};
+    bytes = std::string_view(buffer).substr(0, size);
+  }
+  return file.Append(std::as_bytes(std::span(bytes)));
+}
 
 }  // namespace
 
@@ -83,11 +100,23 @@ Result<Message> Link::Receive() {
 
 Status Link::SendFile(const ReadableFile& file, const std::function<void(std::size_t)>& on_chunk) {
   std::string chunk(kChunkBytes, '\0');
+  std::string packed(kChunkBytes, '\0');
+  const std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> zstd(ZSTD_createCCtx(), ZSTD_freeCCtx);
+  const auto send = [&](std::uint64_t offset, std::string_view bytes) {
+    if (compresses_) {
+      // This fails if the chunk would grow.
+      const std::size_t size = ZSTD_compressCCtx(zstd.get(), packed.data(), bytes.size(),
+                                                 bytes.data(), bytes.size(), kChunkZstdLevel);
+      if (ZSTD_isError(size) == 0)
+        return Send({{"offset", offset}, {kZstdField, true}}, {packed.data(), size});
+    }
+    return Send({{"offset", offset}}, bytes);
+  };
   for (std::uint64_t offset = 0;;) {
     if (has_sent_interrupt_) return SendFailure({Code::kCancelled, "interrupted"});
     const Result<std::size_t> count = file.ReadAt(offset, std::as_writable_bytes(std::span(chunk)));
     if (!count.ok()) return SendFailure(count.error());
-    WARDEN_RETURN_IF_ERROR(Send({{"offset", offset}}, std::string_view(chunk).substr(0, *count)));
+    WARDEN_RETURN_IF_ERROR(send(offset, {chunk.data(), *count}));
     if (*count == 0) return {};
     offset += *count;
     if (on_chunk) on_chunk(*count);
@@ -98,10 +127,11 @@ Status Link::ReceiveFile(Files& files, const Files::Path& path) {
   const Status removed = RemoveIfThere(files, path);
   const auto file = files.Create(path);
   Status stored = removed.ok() ? file.status() : removed;
+  std::string buffer(kChunkBytes, '\0');
   while (true) {
     WARDEN_ASSIGN_OR_RETURN(const Message chunk, Receive());
     if (chunk.payload.empty()) break;
-    if (stored.ok()) stored = (*file)->Append(std::as_bytes(std::span(chunk.payload)));
+    if (stored.ok()) stored = AppendChunk(chunk, buffer, **file);
     if (stored.ok()) (*file)->StartWriteBack();
   }
   WARDEN_RETURN_IF_ERROR(stored);

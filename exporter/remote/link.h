@@ -23,6 +23,8 @@ inline constexpr std::string_view kMark = "@etcd-warden ";
 inline constexpr Seconds kHeartbeat{3};
 inline constexpr Seconds kSilenceMax{30};
 inline constexpr Milliseconds kInterruptPoll{100};
+// A greeting has this field if its sender can receive compressed files.
+inline constexpr const char* kAcceptsZstdField = "accepts_zstd";
 
 struct Message {
   ParsedJson head;
@@ -47,7 +49,9 @@ class Link {
   std::stop_token interrupt() const { return interrupt_.get_token(); }
   Status SendFailure(const Status& failure);
 
-  // `on_chunk` gets the size of each chunk that was sent.
+  // Makes SendFile() compress. Call it before other threads use the link.
+  void EnableCompression() { compresses_ = true; }
+  // `on_chunk` gets the uncompressed size of each chunk that was sent.
   Status SendFile(const ReadableFile& file, const std::function<void(std::size_t)>& on_chunk = {});
   // Replaces the file. Reads all chunks even if they cannot be stored, so the link stays usable.
   Status ReceiveFile(Files& files, const Files::Path& path);
@@ -61,6 +65,7 @@ class Link {
 
   Channel& channel_;
   const Milliseconds timeout_;
+  bool compresses_ = false;
   Mutex sending_;
   Mutex receiving_;
   std::optional<Result<ParsedJson>> polled_head_ WARDEN_GUARDED_BY(receiving_);

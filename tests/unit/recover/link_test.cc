@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "exporter/recover/link_adapters.h"
+#include "tests/unit/support/memory_file.h"
+#include "tests/unit/support/memory_files.h"
 
 namespace warden::remote {
 namespace {
@@ -38,6 +40,44 @@ TEST(Link, PollingFindsAnInterruptAndLeavesMessagesIntact) {
   const Result<Message> message = link.Receive();
   ASSERT_TRUE(message.ok());
   EXPECT_EQ(message->payload, "payload");
+}
+
+TEST(Link, CompressesTheChunksOfAFileThatShrink) {
+  const auto echo = Coprocess::Start({"cat"});
+  ASSERT_TRUE(echo.ok());
+  Link link((*echo)->channel(), Seconds(60));
+  link.EnableCompression();
+  // A whole chunk, and a rest that is too short to shrink.
+  const std::string content = std::string(256 << 10, 'a') + "end";
+  const testing::MemoryFile file(content);
+  testing::MemoryFiles disk;
+  ASSERT_TRUE(disk.MakeDirectories("/disk").ok());
+  ASSERT_TRUE(link.SendFile(file).ok());
+  ASSERT_TRUE(link.ReceiveFile(disk, "/disk/file").ok());
+  EXPECT_TRUE(*disk.ReadAll("/disk/file", content.size()) == content);
+
+  // Without its first chunk, which is compressed, the file has only the rest.
+  ASSERT_TRUE(link.SendFile(file).ok());
+  const Message first = *link.Receive();
+  EXPECT_LT(first.payload.size(), 100);
+  ASSERT_TRUE(link.ReceiveFile(disk, "/disk/file").ok());
+  EXPECT_EQ(*disk.ReadAll("/disk/file", content.size()), "end");
+
+  ASSERT_TRUE(link.Send({{"zstd", true}}, first.payload.substr(1)).ok());
+  ASSERT_TRUE(link.SendFile(file).ok());
+  EXPECT_EQ(link.ReceiveFile(disk, "/disk/file").code(), Code::kDataLoss);
+  EXPECT_FALSE(link.is_broken());
+}
+
+TEST(Link, AnAgentSendsProgressOnlyOnRequest) {
+  const auto echo = Coprocess::Start({"cat"});
+  ASSERT_TRUE(echo.ok());
+  Link link((*echo)->channel(), Seconds(60));
+  recover::MemberProgress progress(link);
+  EXPECT_FALSE(progress.Measure("write"));
+  progress.set_measures(true);
+  progress.Measure("write")(1, 2);
+  EXPECT_EQ(FindInteger(link.Receive()->head, "bytes_total"), 2);
 }
 
 TEST(Link, AnAgentLetsTheOperatorsCommandFormatSuggestions) {
