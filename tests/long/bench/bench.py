@@ -94,7 +94,7 @@ def parse_options(arguments: list[str]) -> argparse.Namespace:
     add("--check", action="store_true", help="exit with 1 if a threshold is exceeded")
     add("--binary", type=Path, metavar="FILE", help="measure FILE instead of building the release")
     add("--build-dir", type=Path, metavar="DIR", help="build nothing; use the programs in DIR")
-    sizes = "for full-size (default: 800,8000) and time-to-recover (default: 471)"
+    sizes = "for full-size (default: 800,8000), recover (500) and time-to-recover (471)"
     add("--sizes", default="", metavar="MB,...", help=sizes)
     options = parser.parse_intermixed_args(arguments)
     if options.sizes and not all(x.isdecimal() and int(x) >= 50 for x in options.sizes.split(",")):
@@ -122,8 +122,9 @@ def run_and_report(options: argparse.Namespace) -> int:
     expanded = (each for name in options.names for each in GROUPS.get(name, [name]))
     names = list(dict.fromkeys(expanded)) or ["headline"]
     helpers = sorted({helper for name in names for helper in BENCHMARKS[name][1:]})
+    needs_s3 = bool({"fetch", "headline", "recover"} & set(names))
     binary = (options.binary or provision.release_binary()).resolve()
-    build = (options.build_dir or provision.build_helpers(helpers, "fetch" in names)).resolve()
+    build = (options.build_dir or provision.build_helpers(helpers, needs_s3)).resolve()
     provision.check_helpers(build, helpers)
     configure_environment(binary, build)
     os.environ["WARDEN_BENCH_SIZES"] = options.sizes

@@ -14,12 +14,13 @@ import archive
 import backup_restore
 import fleet
 import puts
+import recover
 import scrape
 import time_to_recover
 from harness.support import BINARY, cluster_section
 from laboratory import PER_CLUSTER, Laboratory
 from measure import CLUSTERS_ONLY, Row, Times, interleave, milliseconds, ratio
-from performance_page import Result, write_draft
+from performance_page import NOT_MEASURED, Result, write_draft
 from proof import Subject, newest_release
 from provision import output, version_of
 from restore import Restores
@@ -56,6 +57,7 @@ def run(lab: Laboratory) -> list[Row]:
 
 
 def measure_all(lab: Laboratory) -> Iterator[Outcome]:
+    yield measure_cluster_recovery(lab)
     with lab.part("scrape") as own:
         yield measure_scrape(own)
     with lab.part("fleet") as own:
@@ -72,6 +74,15 @@ def measure_all(lab: Laboratory) -> Iterator[Outcome]:
         yield measure_archive(own)
     with lab.part("idle") as own:
         yield measure_idle(own)
+
+
+def measure_cluster_recovery(lab: Laboratory) -> Outcome:
+    name = "Cluster recovery"
+    if missing := recover.find_missing():
+        return judge(Result(name, missing, NOT_MEASURED, recover.BASELINE), None, recover.BOUND)
+    outcome = recover.compare(lab)
+    result = Result(name, outcome.workload, duration(outcome.ours), recover.BASELINE)
+    return compare(result, outcome.ours, outcome.theirs, recover.BOUND)
 
 
 def measure_scrape(lab: Laboratory) -> Outcome:

@@ -1,12 +1,14 @@
-"""Two recoveries from the continuous archive, each against the plain tools without an archive."""
+"""Three restores, each against the plain tools, which cannot replay the archive."""
 
 import json
 import os
 import random
 import shutil
+import threading
 import time
 from base64 import b64decode
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -31,10 +33,18 @@ CHANGED_PREFIXES = 10
 RUNS = 3
 TIMEOUT = 900
 # Regression thresholds, above the noise. The performance page has the targets.
-RESTORE_MAX, KEYS_MAX = 1.6, 0.7
+RESTORE_MAX, FILE_MAX, KEYS_MAX = 0.9, 0.9, 0.7
+MEMORY_MB_MAX, DISK_SHARE_MAX = 100, 2.2
+WAL_BYTES = 64_000_000
 QUOTA = "--quota-backend-bytes=17179869184"
 
 Values = dict[str, bytes]
+
+
+@dataclass
+class Peaks:
+    memory_bytes: int = 0
+    disk_share: float = 0  # without the WAL, as a multiple of the database
 
 
 @dataclass(frozen=True)
@@ -42,9 +52,11 @@ class Comparison:
     name: str
     workload: str
     baseline: str
+    threshold: float
     ours: Times
     theirs: Times
-    threshold: float
+    limit: Times | None = None  # of only moving the same bytes into a synced file
+    peaks: Peaks | None = None
 
 
 def _prefix(number: int) -> str:
@@ -78,11 +90,18 @@ def _expect_equal(found: object, expected: object, subject: str) -> None:
         raise LabError(f"{subject} differs from what etcd had")
 
 
+def _disk_use(directory: Path) -> int:
+    with suppress(FileNotFoundError):  # a file was renamed or deleted meanwhile
+        return sum(each.stat().st_blocks * 512 for each in directory.rglob("*"))
+    return 0
+
+
 class Site:
     """One member with a daemon, a backup, its encrypted copy, and later changes in the archive."""
 
     def __init__(self, lab: Laboratory, megabytes: int) -> None:
         self._lab = lab
+        self.peaks = Peaks()
         self._release = newest_release()
         self._random = random.Random(1)
         self._root = lab.state / "data"
@@ -149,7 +168,30 @@ class Site:
         self._target.mkdir()
 
     def _time(self, *command: str | Path) -> float:
-        return Timed(str(command[0]), ["env", f"TMPDIR={self._target}", *map(str, command)])()
+        timed = Timed(str(command[0]), ["env", f"TMPDIR={self._target}", *map(str, command)])
+        seconds = timed()
+        if command[:2] == (BINARY, "restore"):
+            self.peaks.memory_bytes = max(self.peaks.memory_bytes, timed.peak_bytes)
+        return seconds
+
+    @contextmanager
+    def _watching_disk(self) -> Iterator[None]:
+        ended = threading.Event()
+
+        def watch() -> None:
+            is_last = False
+            while not is_last:
+                is_last = ended.wait(0.1)
+                share = (_disk_use(self._target) - WAL_BYTES) / self._manifest["size_bytes"]
+                self.peaks.disk_share = max(self.peaks.disk_share, share)
+
+        thread = threading.Thread(target=watch)
+        thread.start()
+        try:
+            yield
+        finally:
+            ended.set()
+            thread.join()
 
     def _restore_with_etcdutl(self, snapshot: Path) -> tuple[EtcdCluster, float]:
         scratch = self._member(self._target, self._scratch_ports)
@@ -195,6 +237,28 @@ class Site:
         _expect_equal(_decode(json.loads(found)), expected, "a key of the scratch etcd")
         return seconds
 
+    def restore_file(self) -> float:
+        self._clear()
+        restored = self._member(self._target, self._scratch_ports)
+        [member] = restored.members
+        seconds = self._time(
+            *(BINARY, "snapshot", "restore", self._backup, f"--data-dir={member.data}"),
+            *(f"--name={member.name}", f"--initial-cluster={member.name}={member.peer_url}"),
+            f"--initial-advertise-peer-urls={member.peer_url}",
+        )
+        with restored:
+            _expect_equal(_state(restored), self._backup_state, "the restored data")
+        return seconds
+
+    def restore_file_manually(self) -> float:
+        self._clear()
+        os.sync()
+        return self._restore_with_etcdutl(self._backup)[1]
+
+    def copy_file(self) -> float:
+        self._clear()
+        return self._time("sh", "-c", 'cp "$0" "$1" && sync "$1"', self._backup, self._target / "db")
+
     def lose_host(self) -> tuple[str, str, Values]:
         """Leaves only the destination and the recovery key, and returns the last state."""
         state = _state(self._cluster)
@@ -209,28 +273,38 @@ class Site:
         self._clear()
         restored = self._member(self._target, self._ports)
         [member], plan = restored.members, self._target / "plan.json"
-        seconds = self._time(
-            *(BINARY, "restore", "plan", "latest", f"--destination={self._destination}/local"),
-            f"--key-file={self._home / 'recovery.key'}",
-            *(f"--output={plan}", f"--data-dir={member.data}"),
-        )
-        seconds += self._time(BINARY, "restore", "run", f"--plan={plan}", f"--member={member.name}")
+        with self._watching_disk():
+            seconds = self._time(
+                *(BINARY, "restore", "plan", "latest", f"--destination={self._destination}/local"),
+                f"--key-file={self._home / 'recovery.key'}",
+                *(f"--output={plan}", f"--data-dir={member.data}"),
+            )
+            seconds += self._time(
+                BINARY, "restore", "run", f"--plan={plan}", f"--member={member.name}"
+            )
         with restored:
             _expect_equal(_state(restored), expected, "the restored data")
         return seconds
 
-    def restore_copy_manually(self) -> float:
+    def _run_on_copy(self, script: str) -> float:
+        """The script gets the copy, an age identity, and the paths `db` and `sha256`."""
         self._clear()
         [copy] = self._destination.rglob("*.db.zst.age")
         identity, snapshot, digest = (self._target / x for x in ("identity", "db", "sha256"))
         lines = (self._home / "recovery.key").read_text().splitlines()
         identity.write_text("".join(f"{x}\n" for x in lines if x.startswith("AGE-SECRET-KEY-")))
-        script = (
+        shell = ("bash", "-o", "pipefail", "-c", script, "-")
+        return self._time(*shell, copy, identity, snapshot, digest)
+
+    def unpack_copy(self) -> float:
+        return self._run_on_copy('age -d -i "$2" "$1" | zstd -dq >"$3" && sync "$3"')
+
+    def restore_copy_manually(self) -> float:
+        download = self._run_on_copy(
             'rclone --config= cat "$1" | age -d -i "$2" | zstd -dq | tee "$3" '
             '| openssl dgst -sha256 -r >"$4"'
         )
-        shell = ("bash", "-o", "pipefail", "-c", script, "-")
-        download = self._time(*shell, copy, identity, snapshot, digest)
+        snapshot, digest = self._target / "db", self._target / "sha256"
         _expect_equal(digest.read_text().split()[0], self._manifest["sha256"], "the checksum")
         scratch, seconds = self._restore_with_etcdutl(snapshot)
         with scratch:
@@ -245,18 +319,45 @@ def compare(lab: Laboratory, megabytes: int = 0) -> list[Comparison]:
         "Key restore",
         f"{KEYS_PER_PREFIX} deleted keys of that database, back in the cluster",
         "etcdutl, etcd and etcdctl get",
-        *interleave(runs, site.restore_keys, site.read_keys_manually),
         KEYS_MAX,
+        *interleave(runs, site.restore_keys, site.read_keys_manually),
+    )
+    file = Comparison(
+        "File restore",
+        "`snapshot restore` of that database",
+        "etcdutl snapshot restore",
+        FILE_MAX,
+        *interleave(runs, site.restore_file, site.restore_file_manually, site.copy_file),
     )
     state = site.lose_host()
     restore = Comparison(
         "Off-site restore",
         f"{site.size}, from an encrypted copy and its archive",
         "rclone, age, zstd, etcdutl",
-        *interleave(runs, lambda: site.restore_copy(state), site.restore_copy_manually),
         RESTORE_MAX,
+        *interleave(
+            runs, lambda: site.restore_copy(state), site.restore_copy_manually, site.unpack_copy
+        ),
+        peaks=site.peaks,
     )
-    return [restore, keys]
+    return [restore, file, keys]
+
+
+def _describe(each: Comparison) -> Iterator[Row]:
+    def against(figure: str, peer: Times) -> tuple[str, ...]:
+        times = (f"{each.ours.p50:.2f} s", f"{peer.p50:.2f} s")
+        return NAME, figure, *times, f"{ratio(each.ours, peer):.2f}"
+
+    holds = ratio(each.ours, each.theirs) <= each.threshold
+    yield Row(*against(f"{each.name}: {each.workload}", each.theirs), f"<= {each.threshold}", holds)
+    if each.limit:
+        yield Row(*against("  against the limit", each.limit))
+    if each.peaks:
+        memory, disk = each.peaks.memory_bytes / MEGABYTE, each.peaks.disk_share
+        bound, holds = f"<= {MEMORY_MB_MAX} MB", memory <= MEMORY_MB_MAX
+        yield Row(NAME, "  peak RSS", f"{memory:.0f} MB", bound=bound, holds=holds)
+        bound, holds = f"<= {DISK_SHARE_MAX}", disk <= DISK_SHARE_MAX
+        yield Row(NAME, "  peak disk use", "", "the database", f"{disk:.2f}", bound, holds)
 
 
 def run(lab: Laboratory) -> list[Row]:
@@ -264,9 +365,5 @@ def run(lab: Laboratory) -> list[Row]:
     for megabytes in map(int, (os.environ.get("WARDEN_BENCH_SIZES") or "0").split(",")):
         with lab.part(f"{megabytes}-MB" if megabytes else "default") as own:
             comparisons = compare(own, megabytes)
-        for each in comparisons:
-            share, bound = ratio(each.ours, each.theirs), each.threshold
-            times = (f"{each.ours.p50:.2f} s", f"{each.theirs.p50:.2f} s")
-            figure = f"{each.name}: {each.workload}"
-            rows.append(Row(NAME, figure, *times, f"{share:.2f}", f"<= {bound:g}", share <= bound))
+        rows += (row for each in comparisons for row in _describe(each))
     return rows
