@@ -99,7 +99,7 @@ void Quarantine(const DrillRequest& request, Files& files, DrillReceipt& receipt
 void AddNotes(const DrillRequest& request, const Status& removed, DrillReceipt& receipt) {
   if (receipt.restore_duration && request.drill.objective &&
       *receipt.restore_duration > *request.drill.objective) {
-    receipt.notes.push_back("the restore took longer than the recovery time objective of " +
+    receipt.notes.push_back("the test restore took longer than its objective of " +
                             FormatDuration(*request.drill.objective));
   }
   if (!removed.ok())

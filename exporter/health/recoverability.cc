@@ -95,7 +95,8 @@ std::string Recoverability::Headline() const {
     return worst == CheckState::kNotConfigured ? "No backups." : "Recovery is not checked.";
   std::vector<std::string> figures;
   if (const auto lost = rpo()) figures.push_back("RPO " + Span(*lost));
-  if (restore_time) figures.push_back("RTO " + Elapsed(*restore_time));
+  // Not an RTO: a drill leaves out the download, the other members and the operator.
+  if (restore_time) figures.push_back("test restore took " + Elapsed(*restore_time));
   const std::string checks_text = ListChecksIn(*this, worst);
   std::string text = "Recoverable";
   if (worst == CheckState::kFailed) {

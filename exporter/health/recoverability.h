@@ -64,7 +64,7 @@ struct Recoverability {
   // The worst state of the checks that apply.
   CheckState state() const;
   std::optional<Nanoseconds> rpo() const;
-  // One sentence, such as "Recoverable: RPO 6 s, RTO 1.7 s."
+  // One sentence, such as "Recoverable: RPO 6 s, test restore took 1.7 s."
   std::string Headline() const;
 };
 

@@ -176,7 +176,7 @@ TEST(RecoveryChecks, AreVerifiedWithEvidence) {
     EXPECT_EQ(recovery[id].state, CheckState::kVerified) << recovery[id].text;
     EXPECT_TRUE(recovery[id].evidence.has_value()) << CheckName(id);
   }
-  EXPECT_EQ(recovery.Headline(), "Recoverable: RPO 6 s, RTO 1.7 s.");
+  EXPECT_EQ(recovery.Headline(), "Recoverable: RPO 6 s, test restore took 1.7 s.");
 }
 
 TEST(RecoveryChecks, AnIntactBackupCountsIfNoQuorumCanEverBeAsked) {
