@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(etcd-warden VERSION 0.2.0 LANGUAGES C CXX)
+project(etcd-warden VERSION 0.3.0 LANGUAGES C CXX)
 
 option(WARDEN_TESTS "Build the tests" ON)
 option(WARDEN_FUZZ "Build the fuzzers with libFuzzer (clang); without it they replay their corpus" OFF)

@@ -1,7 +1,7 @@
 # Adds etcd-warden to a Compose project that runs etcd. See docs/platforms/compose.md.
 services:
   etcd-warden:
-    image: ${ETCD_WARDEN_IMAGE:-localhost/etcd-warden:0.2.0}
+    image: ${ETCD_WARDEN_IMAGE:-localhost/etcd-warden:0.3.0}
     hostname: etcd-warden # `doctor` prints it as the scrape target
     restart: unless-stopped
     # If etcd is not on the project's default network, list its network here:

@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd-warden
     app.kubernetes.io/instance: etcd-warden
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -24,7 +24,7 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd-warden
     app.kubernetes.io/instance: etcd-warden
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -35,7 +35,7 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd-warden
     app.kubernetes.io/instance: etcd-warden
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 data:
   etcd-warden.yaml: |
     clusters:
@@ -75,7 +75,7 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd-warden
     app.kubernetes.io/instance: etcd-warden
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   type: ClusterIP
   # An Alertmanager always uses the same replica, so that no replica misses the heartbeat.
@@ -97,7 +97,7 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd-warden
     app.kubernetes.io/instance: etcd-warden
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   replicas: 3
   # Two pods cannot use the same backup directory or the same port of a node.
@@ -113,7 +113,7 @@ spec:
       labels:
         app.kubernetes.io/name: etcd-warden
         app.kubernetes.io/instance: etcd-warden
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
       annotations:
         # A changed configuration starts new pods.
         checksum/config: 1762f0d99f113d2862bd191866ee91801cea2a2141b6ce0644ca4a8b236e7a11
@@ -158,7 +158,7 @@ spec:
             value: /opt/etcd-warden
           - name: ETCD_WARDEN_POD_COMMAND
             value: kubectl -n etcd-warden exec deployment/etcd-warden -- etcd-warden
-          image: registry.example.com/etcd-warden:0.2.0
+          image: registry.example.com/etcd-warden:0.3.0
           imagePullPolicy: IfNotPresent
           name: install-node-tools
           resources:
@@ -182,7 +182,7 @@ spec:
             name: warden-node-tools
       containers:
         - name: etcd-warden
-          image: "registry.example.com/etcd-warden:0.2.0"
+          image: "registry.example.com/etcd-warden:0.3.0"
           imagePullPolicy: IfNotPresent
           command: [etcd-warden]
           # Commands write their receipts and reports into the working directory.

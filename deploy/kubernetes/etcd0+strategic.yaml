@@ -15,7 +15,7 @@ metadata:
 spec:
   containers:
     - name: etcd-warden
-      image: "registry.example.com/etcd-warden:0.2.0"
+      image: "registry.example.com/etcd-warden:0.3.0"
       imagePullPolicy: IfNotPresent
       command: [etcd-warden]
       # Commands write their receipts and reports into the working directory.

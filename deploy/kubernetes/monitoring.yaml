@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd-warden
     app.kubernetes.io/instance: etcd-warden
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   selector:
     matchLabels:
@@ -42,7 +42,7 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd-warden
     app.kubernetes.io/instance: etcd-warden
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   # Alerts that ask for a backup. The operator adds `continue`, so that other routes match as well.
   route:
@@ -86,7 +86,7 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd-warden
     app.kubernetes.io/instance: etcd-warden
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   route:
     groupInterval: 1m
@@ -119,7 +119,7 @@ metadata:
   labels:
     app.kubernetes.io/name: etcd-warden
     app.kubernetes.io/instance: etcd-warden
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   groups:
     - name: etcd-warden-trigger
