@@ -414,6 +414,19 @@ class Decider {
     Use(*usable);
   }
 
+  const char* ExplainMissingQuorum(bool are_all_known) const {
+    const auto is_voter = [](const MemberFacts& each) { return !each.member.is_learner; };
+    const auto intact = std::ranges::count_if(current_, [&](const DataCopy* copy) {
+      return copy->member && is_voter(all_[*copy->member]) && copy->history.has_writes() &&
+             decision_.members[*copy->member].has_intact_data();
+    });
+    if (2 * intact > std::ranges::count_if(all_, is_voter))
+      return "The members with intact data cannot form a quorum together.";
+    if (!are_all_known) return "Too few members are known to have intact data to form a quorum.";
+    return all_.size() == 1 ? "The only member has no intact data to start from."
+                            : "Too few members have intact data to form a quorum.";
+  }
+
   void UseNewestCopy() {
     const std::vector<DataCopy> newest = FindNewestCopies();
     if (newest.size() > 1) {
@@ -428,12 +441,7 @@ class Decider {
       return AskForChoice(diagnosis::DescribeLoss(survey_.loss.value(), true).found);
     }
     const bool are_all_known = decision_.With({Condition::kUnknown, Condition::kGone}).empty();
-    if (!are_all_known) {
-      AddReason("Too few members are known to have intact data to form a quorum.");
-    } else {
-      AddReason(all_.size() == 1 ? "The only member has no intact data to start from."
-                                 : "Too few members have intact data to form a quorum.");
-    }
+    AddReason(ExplainMissingQuorum(are_all_known));
     if (!newest.empty()) {
       const char* known = are_all_known ? "" : " known";
       AddReason(fmt::format("The newest{} data is {} {}.", known,

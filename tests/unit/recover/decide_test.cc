@@ -306,6 +306,17 @@ TEST_F(DecideTest, AnOldMemberThatReturnsDoesNotOutrankTheRestoredCluster) {
   ExpectScreen("old-member-returns");
 }
 
+TEST_F(DecideTest, IntactDataOfDifferentClustersIsNotCalledLost) {
+  SetDamage({2}, Damage::kErased);
+  At(1) = {.log = First(all_, 50), .cluster_id = 0xB};
+  Choose();
+  ASSERT_FALSE(decision().reasons.empty());
+  EXPECT_EQ(decision().reasons[0], "The members with intact data cannot form a quorum together.");
+  SetDamage({1}, Damage::kErased);
+  Choose();
+  EXPECT_EQ(decision().reasons.at(0), "Too few members have intact data to form a quorum.");
+}
+
 TEST_F(DecideTest, ARestoreThatHasNeverServedReplacesNoData) {
   At(0) = {.log = Continue({}, 1, 5, 1), .cluster_id = 0xB};
   Survey().lineage = backup::Lineage({{.cluster_id = 0xB, .from = kCluster}});
