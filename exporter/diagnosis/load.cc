@@ -54,10 +54,11 @@ bool HasExpensiveReads(const Context& context, const Interval& interval) {
 std::optional<Finding> FindExpensiveRequests(const Context& context,
                                              const ObservedMember& observed) {
   // A command's readings are a second apart, which can be too short for two such requests.
-  std::optional<Interval> recent = observed.readings->Trailing(Seconds(3));
-  if (!recent || FindSlowDisk(context, observed)) return std::nullopt;
+  const std::optional<Interval> latest = observed.readings->Trailing(Seconds(3));
+  if (!latest || FindSlowDisk(context, observed)) return std::nullopt;
   // A short lull must not restart the alert's timer.
-  if (!HasExpensiveReads(context, *recent)) recent = observed.readings->Trailing(Seconds(45));
+  const std::optional<Interval> recent =
+      HasExpensiveReads(context, *latest) ? latest : observed.readings->Trailing(Seconds(45));
   if (!recent || !HasExpensiveReads(context, *recent)) return std::nullopt;
   const double slow = recent->Increase(&Metrics::slow_requests);
   const double bytes = recent->Increase(&Metrics::sent_bytes);
