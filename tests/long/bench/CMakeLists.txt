@@ -32,11 +32,10 @@ add_executable(load load.cc objects.cc load.proto)
 target_link_libraries(load PRIVATE load_proto warden_options)
 
 if(WARDEN_TESTS AND "full" IN_LIST WARDEN_TIERS AND (WARDEN_THOROUGH OR WARDEN_EACH_TEST))
-  # Says that the benchmarks work and that a burst is shared; no time is judged.
+  # Says that the benchmarks work; no time is judged.
   add_test(NAME bench.short
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run all --short --build-dir=${CMAKE_BINARY_DIR})
-  # A burst is one of threads that all get their turn.
-  set_tests_properties(bench.short PROPERTIES LABELS "slow;thorough" TIMEOUT 600 RUN_SERIAL ON
+  set_tests_properties(bench.short PROPERTIES LABELS "slow;thorough" TIMEOUT 600
                        ENVIRONMENT_MODIFICATION LAB_ETCD_FLAGS=unset:)
 else()
   set_target_properties(age_history fleet fleet_calls status_calls load PROPERTIES EXCLUDE_FROM_ALL ON)

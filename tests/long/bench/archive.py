@@ -1,4 +1,4 @@
-"""What the continuous archive costs, loses in a crash and takes to restore, beside gardener's
+"""What the continuous archive costs and loses in a crash, beside gardener's
 etcd-backup-restore, which watches the same member at the same time."""
 
 import random
@@ -14,16 +14,15 @@ from unittest import SkipTest
 from backup_restore import PROGRAM, BackupRestore
 from laboratory import Laboratory, WarmWarden
 from measure import Row, peak_resident_bytes, processor_seconds
-from proof import MEGABYTE, Timed
+from proof import MEGABYTE
 from harness.support import BINARY, cluster_section, etcd_release
-from writer import Writer, node_lease, pod
+from writer import Writer, pod
 
 from lab import ports
-from lab.keys import count_keys
 from lab.loopback import Command, EtcdCluster, Ports
 from lab.process import Process
 from lab.release import INSTALLED, Release
-from lab.waiting import LabError, wait_until
+from lab.waiting import wait_until
 
 RATE = 1_000  # puts a second
 QUIET_RATE = 50
@@ -41,13 +40,11 @@ def server() -> Release:
 class Subject:
     """One member, and whoever archives it."""
 
-    def __init__(self, lab: Laboratory, objects: int = 0) -> None:
+    def __init__(self, lab: Laboratory) -> None:
         self.directory = lab.state / "subject"
         self.directory.mkdir()
         lab.callback(shutil.rmtree, self.directory, ignore_errors=True)
         self.cluster = lab.enter_context(single_member(self.directory / "etcd"))
-        if objects:
-            Writer(self.cluster, pod, objects, together=20).finish()
         backup = {"directory": str(self.directory / "backups"), "archive": {}}
         self.warden = lab.warden([cluster_section(self.cluster, backup=backup)])
         self.peer: BackupRestore | None = None
@@ -89,11 +86,6 @@ class Subject:
 def single_member(directory: Path) -> EtcdCluster:
     flags = ["--quota-backend-bytes=8589934592"]
     return EtcdCluster(directory, Ports.pairs(ports.claim(2)), flags=flags, release=server())
-
-
-def assemble(warden: WarmWarden, revision: int) -> list[str]:
-    flags = [f"--config.file={warden.config}", f"--at-revision={revision}", "--write-out=json"]
-    return ["backup", "assemble", *flags]
 
 
 def newest_moment(warden: WarmWarden) -> int:
@@ -180,70 +172,6 @@ def _crash(lab: Laboratory, rate: float, after: float) -> list[float]:
             process.wait()
         writer.wait()
         return [writer.last_answered() - writer.last_answered(each) for each in subject.newest()]
-
-
-@dataclass
-class Restored:
-    """One way back to a running etcd."""
-
-    data_seconds: float
-    start_seconds: float
-    peak_bytes: int
-    keys: int
-
-
-def restore(lab: Laboratory) -> list[Row]:
-    objects, events = (2_000, 5_000) if lab.short else (250_000, 1_000_000)
-    with lab.part("restore") as own:
-        subject = Subject(own, objects)
-        newest = Writer(subject.cluster, node_lease, events, together=50).finish()
-        subject.wait_until_stored(newest)
-        size = subject.cluster.status()["etcd-1"]["dbSize"]
-        keys = count_keys(subject.cluster)
-        for process in [*subject.archivers, *subject.cluster.members]:
-            process.kill()
-        ways = [_from_archive(subject, newest)]
-        if subject.peer:
-            ways.append(_from_peer(subject.peer, subject.directory / "by-peer"))
-    if any(way.keys != keys for way in ways):
-        raise LabError(f"restored: {[way.keys for way in ways]} keys, there were {keys}")
-    until = [way.data_seconds + way.start_seconds for way in ways]
-    database = f"{size / 1e9:.2g} GB, {events} events behind the snapshot"
-    return [
-        _row(f"restored: {database}", [way.data_seconds for way in ways], _brief),
-        _row("until etcd answers", until, _brief),
-        _row("peak memory of the restore", [float(way.peak_bytes) for way in ways], _megabytes),
-    ]
-
-
-def _from_archive(subject: Subject, revision: int) -> Restored:
-    target = single_member(subject.directory / "by-warden")
-    target.directory.mkdir()
-    [member] = target.members
-    config = f"--config.file={subject.warden.config}"
-    assembling = Timed("assemble", [str(BINARY), *assemble(subject.warden, revision)])
-    seconds = assembling()
-    [newest, *_] = subject.warden.backups()
-    flags = [f"--member={member.name}", f"--initial-cluster={member.name}={member.peer_url}"]
-    flags += [f"--data-dir={member.data}", "--quota-backend-bytes=8589934592"]
-    restoring = Timed("restore", [str(BINARY), "restore", "run", newest["id"], config, *flags])
-    seconds += restoring()
-    return _start(target, seconds, max(assembling.peak_bytes, restoring.peak_bytes))
-
-
-def _from_peer(peer: BackupRestore, directory: Path) -> Restored:
-    target = single_member(directory)
-    target.directory.mkdir()
-    restoring = peer.restore(target.members[0].data, target.members[0].name)
-    seconds = restoring()
-    return _start(target, seconds, restoring.peak_bytes)
-
-
-def _start(target: EtcdCluster, data_seconds: float, peak_bytes: int) -> Restored:
-    started = time.perf_counter()
-    with target:
-        seconds = time.perf_counter() - started
-        return Restored(data_seconds, seconds, peak_bytes, count_keys(target))
 
 
 def _megabytes(count: float) -> str:

@@ -6,7 +6,6 @@ import re
 import subprocess
 from pathlib import Path
 
-from proof import Timed
 from harness.support import ROOT
 
 from lab.loopback import EtcdCluster
@@ -61,17 +60,6 @@ class BackupRestore(Process):
     def stored_bytes(self) -> int:
         """Of the events."""
         return sum(file.stat().st_size for _, file in self._files("Incr"))
-
-    def restore(self, data: Path, member: str) -> Timed:
-        flags = [
-            *self._storage(),
-            f"--data-dir={data}",
-            f"--restoration-temp-snapshots-dir={self.directory / 'fetched'}",
-            f"--name={member}",
-            f"--initial-cluster={member}=http://localhost:2380",
-        ]
-        home = f"HOME={self.directory}"
-        return Timed(self.name, ["env", home, str(PROGRAM), "restore", *flags])
 
     @staticmethod
     def _storage() -> list[str]:

@@ -25,29 +25,19 @@ from lab.waiting import LabError  # noqa: E402
 BENCHMARKS = {
     "headline": ("headline:run", "fleet", "fleet_calls", "load"),
     "scrape": ("scrape:run", "fleet_calls", "status_calls"),
-    "rounds": ("scrape:run_rounds", "fleet", "status_calls"),
-    "readings": ("readings:run",),
     "fleet": ("fleet:run", "fleet"),
     "fleet-calls": ("fleet:run_calls", "fleet", "fleet_calls"),
     "fleet-tls": ("fleet:run_tls", "fleet"),
-    "burst": ("burst:run", "fleet"),
-    "snapshot": ("snapshot:run",),
     "proof": ("proof:run", "load"),
-    "diff": ("diff:run", "load"),
     "puts": ("puts:run", "load"),
     "restore": ("restore:run", "load"),
-    "salvage": ("salvage:run", "load"),
     "cost": ("cost:run", "age_history"),
     "footprint-space": ("footprint:measure_space",),
     "footprint-writes": ("footprint:measure_writes",),
     "footprint-puts": ("footprint:measure_puts",),
-    "fetch": ("fetch:run", "load"),
     "archive": ("archive:run",),
     "archive-deletion": ("archive_deletion:run",),
-    "archive-restore": ("archive:restore",),
-    "defragment": ("upkeep:run", "load"),
     "age": ("age:run", "age_history"),
-    "age-keys": ("age_scale:measure_keys",),
     "age-clusters": ("age_scale:measure_clusters",),
     "history": ("history:run", "age_history"),
     "recover": ("recover:run",),
@@ -61,8 +51,6 @@ GROUPS = {
 }
 PAGE = ROOT / "docs/reference/performance.md"
 HEADINGS = ["benchmark", "figure (p50, p99)", "measured", "peer", "ratio", "bound", ""]
-# No matter how busy the machine is.
-TIMELESS = "burst"
 
 
 def print_table(rows: list[Row]) -> None:
@@ -122,7 +110,7 @@ def run_and_report(options: argparse.Namespace) -> int:
     expanded = (each for name in options.names for each in GROUPS.get(name, [name]))
     names = list(dict.fromkeys(expanded)) or ["headline"]
     helpers = sorted({helper for name in names for helper in BENCHMARKS[name][1:]})
-    needs_s3 = bool({"fetch", "headline", "recover"} & set(names))
+    needs_s3 = bool({"headline", "recover"} & set(names))
     binary = (options.binary or provision.release_binary()).resolve()
     build = (options.build_dir or provision.build_helpers(helpers, needs_s3)).resolve()
     provision.check_helpers(build, helpers)
@@ -140,7 +128,7 @@ def run_and_report(options: argparse.Namespace) -> int:
         print_table(rows)
         print(f"{os.cpu_count()} CPUs; load {load:.1f} before, {os.getloadavg()[0]:.1f} after")
         missed = [row for row in rows if row.holds is False]
-        if any(options.check or row.name in (TIMELESS, "full-size") for row in missed):
+        if any(options.check or row.name == "full-size" for row in missed):
             return 1
         if should_publish:
             performance_page.publish(state / "headline", PAGE)

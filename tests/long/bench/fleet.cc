@@ -3,13 +3,12 @@
 // and Range as etcd 3.5 (every other cluster: 3.6) does on a healthy cluster that is
 // written to.
 //
-//   fleet [--per-cluster=N] [--latency-ms=N] [--pki=DIRECTORY] PORT...
+//   fleet [--per-cluster=N] [--pki=DIRECTORY] PORT...
 //
 // The directory holds server.crt, server.key and ca.crt; with it clients need a certificate. Prints
 // "ready", and for every line on standard input one with the calls answered so far:
 // "<status> <member list> <range>". Ends with its standard input.
 
-#include <grpcpp/alarm.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
@@ -41,7 +40,6 @@ using std::chrono::steady_clock;
 
 struct Options {
   std::size_t per_cluster = 5;
-  milliseconds latency{0};
   std::string pki;
   std::vector<int> ports;
 };
@@ -128,78 +126,65 @@ class Fleet {
   std::unordered_map<std::string, std::size_t> member_of_port_;
 };
 
-// Fills the response at once and sends it after the latency.
 template <typename Response>
-grpc::ServerUnaryReactor* Answer(const Fleet& fleet, milliseconds latency,
-                                 grpc::CallbackServerContext& context, Response& response) {
+grpc::ServerUnaryReactor* Answer(const Fleet& fleet, grpc::CallbackServerContext& context,
+                                 Response& response) {
   const grpc::string_ref authority = context.ExperimentalGetAuthority();
   fleet.Fill(fleet.MemberOf({authority.data(), authority.size()}), response);
   grpc::ServerUnaryReactor* const reactor = context.DefaultReactor();
-  if (latency.count() == 0) {
-    reactor->Finish(grpc::Status::OK);
-    return reactor;
-  }
-  // The alarm owns itself until it rings.
-  grpc::Alarm* const alarm = std::make_unique<grpc::Alarm>().release();
-  alarm->Set(std::chrono::system_clock::now() + latency, [alarm, reactor](bool) {
-    const std::unique_ptr<grpc::Alarm> owned(alarm);
-    reactor->Finish(grpc::Status::OK);
-  });
+  reactor->Finish(grpc::Status::OK);
   return reactor;
 }
 
 class MaintenanceService final : public etcdserverpb::Maintenance::CallbackService {
  public:
-  MaintenanceService(const Fleet& fleet, milliseconds latency) : fleet_(fleet), latency_(latency) {}
+  explicit MaintenanceService(const Fleet& fleet) : fleet_(fleet) {}
 
   grpc::ServerUnaryReactor* Status(grpc::CallbackServerContext* context,
                                    const StatusRequest* /*request*/,
                                    StatusResponse* response) override {
     ++calls;
-    return Answer(fleet_, latency_, *context, *response);
+    return Answer(fleet_, *context, *response);
   }
 
   std::atomic<std::uint64_t> calls = 0;
 
  private:
   const Fleet& fleet_;
-  const milliseconds latency_;
 };
 
 class ClusterService final : public etcdserverpb::Cluster::CallbackService {
  public:
-  ClusterService(const Fleet& fleet, milliseconds latency) : fleet_(fleet), latency_(latency) {}
+  explicit ClusterService(const Fleet& fleet) : fleet_(fleet) {}
 
   grpc::ServerUnaryReactor* MemberList(grpc::CallbackServerContext* context,
                                        const MemberListRequest* /*request*/,
                                        MemberListResponse* response) override {
     ++calls;
-    return Answer(fleet_, latency_, *context, *response);
+    return Answer(fleet_, *context, *response);
   }
 
   std::atomic<std::uint64_t> calls = 0;
 
  private:
   const Fleet& fleet_;
-  const milliseconds latency_;
 };
 
 class KvService final : public etcdserverpb::KV::CallbackService {
  public:
-  KvService(const Fleet& fleet, milliseconds latency) : fleet_(fleet), latency_(latency) {}
+  explicit KvService(const Fleet& fleet) : fleet_(fleet) {}
 
   grpc::ServerUnaryReactor* Range(grpc::CallbackServerContext* context,
                                   const etcdserverpb::RangeRequest* /*request*/,
                                   etcdserverpb::RangeResponse* response) override {
     ++calls;
-    return Answer(fleet_, latency_, *context, *response);
+    return Answer(fleet_, *context, *response);
   }
 
   std::atomic<std::uint64_t> calls = 0;
 
  private:
   const Fleet& fleet_;
-  const milliseconds latency_;
 };
 
 std::string ReadAll(const std::string& path) {
@@ -235,8 +220,6 @@ bool Parse(const std::vector<std::string_view>& arguments, Options& options) {
       return false;
     } else if (name == "--per-cluster") {
       options.per_cluster = number;
-    } else if (name == "--latency-ms") {
-      options.latency = milliseconds(number);
     } else if (equals == std::string_view::npos) {
       options.ports.push_back(number);
     } else {
@@ -248,9 +231,9 @@ bool Parse(const std::vector<std::string_view>& arguments, Options& options) {
 
 int Run(const Options& options) {
   const Fleet fleet(options);
-  MaintenanceService maintenance(fleet, options.latency);
-  ClusterService cluster(fleet, options.latency);
-  KvService kv(fleet, options.latency);
+  MaintenanceService maintenance(fleet);
+  ClusterService cluster(fleet);
+  KvService kv(fleet);
   grpc::ServerBuilder builder;
   // One listener per port is enough, and a port that is taken is an error.
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
@@ -280,7 +263,7 @@ int Run(const Options& options) {
 int main(int argc, char** argv) {
   warden::bench::Options options;
   if (!warden::bench::Parse({argv + 1, argv + argc}, options)) {
-    std::cerr << "usage: fleet [--per-cluster=N] [--latency-ms=N] [--pki=DIRECTORY] PORT...\n";
+    std::cerr << "usage: fleet [--per-cluster=N] [--pki=DIRECTORY] PORT...\n";
     return 2;
   }
   return warden::bench::Run(options);

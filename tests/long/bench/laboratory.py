@@ -64,12 +64,10 @@ class Laboratory(ExitStack):
         ports = [endpoint.rpartition(":")[2] for endpoint in cluster.endpoints]
         return self.tool("fleet_calls", pki.ca, pki.client_cert, pki.client_key, *ports)
 
-    def fleet(
-        self, size: int, tls: bool = False, latency_ms: int = 0
-    ) -> tuple[Tool, list[dict[str, Any]]]:
+    def fleet(self, size: int, tls: bool = False) -> tuple[Tool, list[dict[str, Any]]]:
         """That many simulated members, and the configuration of their clusters."""
         numbers = ports.claim(size)
-        arguments = [f"--per-cluster={PER_CLUSTER}", f"--latency-ms={latency_ms}"]
+        arguments = [f"--per-cluster={PER_CLUSTER}"]
         section: dict[str, Any] = {}
         if tls:
             pki = self.certificates()

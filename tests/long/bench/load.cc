@@ -1,4 +1,4 @@
-// Fills an etcd with objects, and measures how long puts and reads take while something else goes
+// Fills an etcd with objects, and measures how long puts take while something else goes
 // on.
 //
 //   load HOST:PORT SEED
@@ -9,8 +9,7 @@
 //   update MEGABYTES   the same with only existing objects
 //   compact REVISION   forgets what was overwritten up to there
 //   start              begins to put small objects, a few hundred a second
-//   start-reads        begins to read a small object instead, as often
-//   stop               ends both; the answer is the nanoseconds until each put or read succeeded
+//   stop               ends that; the answer is the nanoseconds until each put succeeded
 // Ends with its standard input, and if a call before `start` fails.
 
 #include <grpcpp/channel.h>
@@ -89,9 +88,9 @@ class Load {
     return Check(kv_->Compact(&context, request, &response));
   }
 
-  void Start(bool reads) {
+  void Start() {
     durations_.clear();
-    client_ = std::jthread([this, reads](const std::stop_token& stop) { Repeat(reads, stop); });
+    client_ = std::jthread([this](const std::stop_token& stop) { Repeat(stop); });
   }
   const std::vector<nanoseconds>& Stop() {
     client_ = {};
@@ -126,23 +125,18 @@ class Load {
     return kv_->Txn(&context, txn, &response).ok();
   }
 
-  // A transaction that only reads asks the leader first, as every read does by default.
-  static TxnRequest MakeCall(bool reads, int number) {
+  static TxnRequest MakeCall(int number) {
     const std::string key = "/registry/leases/bench/" + std::to_string(number % 100);
     TxnRequest txn;
     etcdserverpb::RequestOp& operation = *txn.add_success();
-    if (reads) {
-      operation.mutable_request_range()->set_key(key);
-    } else {
-      operation.mutable_request_put()->set_key(key);
-      operation.mutable_request_put()->set_value(std::string(400, 'x'));
-    }
+    operation.mutable_request_put()->set_key(key);
+    operation.mutable_request_put()->set_value(std::string(400, 'x'));
     return txn;
   }
 
-  void Repeat(bool reads, const std::stop_token& stop) {
+  void Repeat(const std::stop_token& stop) {
     for (int number = 0; !stop.stop_requested(); ++number) {
-      const TxnRequest txn = MakeCall(reads, number);
+      const TxnRequest txn = MakeCall(number);
       const auto started = steady_clock::now();
       // A client tries again, and waits meanwhile.
       while (!Try(txn)) {
@@ -181,8 +175,8 @@ bool Obey(Load& load, const std::string& line) {
   } else if (command == "compact") {
     if (!load.Compact(number)) return false;
     std::cout << "compacted";
-  } else if (command == "start" || command == "start-reads") {
-    load.Start(command == "start-reads");
+  } else if (command == "start") {
+    load.Start();
     std::cout << "started";
   } else if (command == "stop") {
     for (const nanoseconds duration : load.Stop()) std::cout << duration.count() << ' ';

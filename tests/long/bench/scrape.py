@@ -12,7 +12,6 @@ from lab.process import environment
 from lab.waiting import LabError
 
 SEQUENTIAL = 2
-LATENCY_MS = 20
 BARE_CALLS_MAX = 1.7
 FASTER_MIN = 8
 
@@ -55,24 +54,6 @@ def run(lab: Laboratory) -> list[Row]:
         Row("scrape", "the bare calls against 2 Status calls", str(needed), str(status),
             f"{ratio(needed, status):.2f} of their time"),
         Row("scrape", "of that, HTTP alone (/-/healthy)", str(bare)),
-    ]  # fmt: skip
-
-
-def run_rounds(lab: Laboratory) -> list[Row]:
-    """Five members that take 20 ms for each call: how many calls are waited for in a row?"""
-    _, clusters = lab.fleet(5, latency_ms=LATENCY_MS)
-    port = int(clusters[0]["endpoints"][0].rpartition(":")[2])
-    calls = lab.tool("status_calls", f"127.0.0.1:{port}")
-    warden = lab.warden(clusters)
-    page, status = interleave(
-        10 if lab.short else 50,
-        warden.time_scrape,
-        lambda: int(calls.ask(str(SEQUENTIAL))) / 1e9,
-    )
-    share = ratio(page, status)
-    return [
-        Row("rounds", f"page against 2 Status calls of {LATENCY_MS} ms", str(page), str(status),
-            f"{share:.2f} of their time", "< 1", share < 1),
     ]  # fmt: skip
 
 

@@ -42,36 +42,14 @@ POD = json.dumps(
     },
     indent=1,
 ).encode()
-LEASE = json.dumps(
-    {
-        "kind": "Lease",
-        "metadata": {
-            "name": "%(name)b",
-            "uid": "%(uid)b",
-            "ownerReferences": [{"apiVersion": "v1", "kind": "Node", "name": "%(name)b"}],
-        },
-        "spec": {
-            "holderIdentity": "%(name)b",
-            "leaseDurationSeconds": 40,
-            "renewTime": "%(number)020d",
-        },
-    },
-    indent=1,
-).encode()
 # The daemon parses a value as a Kubernetes object only if it starts like the API server's JSON.
-POD, LEASE = (template.replace(b"{\n ", b"{", 1) for template in (POD, LEASE))
+POD = POD.replace(b"{\n ", b"{", 1)
 
 
 def pod(number: int) -> Object:
     """2 KB, much of which is the same in every object."""
     name = f"web-{number % 5_000:05}"
     return f"/registry/pods/team-{number % 40}/{name}", _fill(POD, name, number)
-
-
-def node_lease(number: int) -> Object:
-    """400 bytes: what a quiet cluster writes most."""
-    name = f"node-{number % 1_000:04}"
-    return f"/registry/leases/kube-node-lease/{name}", _fill(LEASE, name, number)
 
 
 def _fill(template: bytes, name: str, number: int) -> bytes:
