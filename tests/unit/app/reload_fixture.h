@@ -3,13 +3,13 @@
 
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "exporter/app/host.h"
 #include "exporter/app/routes.h"
 #include "tests/unit/app/runtime_fixture.h"
 #include "tests/unit/support/http_client.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::app {
 
@@ -62,7 +62,7 @@ class ReloadTest : public RuntimeTest {
   }
   backup::JobState StateOf(const std::string& id) { return host_->runtime()->FindJob(id)->state; }
   void AwaitEnd(const std::string& id) {
-    while (!host_->runtime()->FindJob(id)->ended()) std::this_thread::yield();
+    testing::WaitWhile([&] { return !host_->runtime()->FindJob(id)->ended(); });
   }
   int LinesWith(const std::string& text) const {
     int count = 0;

@@ -8,6 +8,7 @@
 #include "tests/unit/support/fake_etcd.h"
 #include "tests/unit/support/has_parts.h"
 #include "tests/unit/support/snapshot_stream.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::app {
 namespace {
@@ -155,7 +156,7 @@ TEST_F(ReloadTest, AScrapeInFlightEndsWithItsValues) {
   member.Release();
   scrape.join();
   EXPECT_NE(page.find("etcdwarden_up{etcd_cluster=\"prod\"} 1"), std::string::npos) << page;
-  while (!life.expired()) std::this_thread::yield();
+  testing::WaitWhile([&] { return !life.expired(); });
 }
 
 TEST_F(ReloadTest, ARemovedClusterLeavesItsJobOnDisk) {

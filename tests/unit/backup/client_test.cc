@@ -6,6 +6,7 @@
 #include "tests/unit/backup/worker_fixture.h"
 #include "tests/unit/support/has_parts.h"
 #include "tests/unit/support/recorded_progress.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::backup {
 namespace {
@@ -50,7 +51,7 @@ TEST_F(ClientTest, TakesOverIfTheDaemonEnds) {
   OpenStuckWorker();
   options_.restart_timeout = {};
   const std::jthread end_daemon([this] {
-    while (disk_.List(kDirectory / kRequestsName)->empty()) std::this_thread::yield();
+    testing::WaitWhile([&] { return disk_.List(kDirectory / kRequestsName)->empty(); });
     worker_.reset();
   });
   const Result<Job> job = RunClient();
@@ -86,7 +87,7 @@ TEST_F(ClientTest, ATimeoutInTheQueueAndThePreviewHaveTheCauseOfTheRunningJob) {
                           {context_.env, instruments_, Seconds(3600), Milliseconds(5)});
   worker_->Start({});
   const std::string ahead = Request();
-  while (!worker_->Find(ahead)->next_try) std::this_thread::yield();
+  testing::WaitWhile([&] { return !worker_->Find(ahead)->next_try; });
   const std::string cause = worker_->Find(ahead)->error;
 
   SlowNotes notes(clock_);

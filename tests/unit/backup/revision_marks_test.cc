@@ -10,6 +10,7 @@
 #include "tests/unit/backup/worker_fixture.h"
 #include "tests/unit/support/faulty_files.h"
 #include "tests/unit/support/memory_files.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::backup {
 namespace {
@@ -154,7 +155,7 @@ TEST_F(MarkingWorker, WritesWhatItSawLastBeforeItEnds) {
     return marks.ok() && !marks->empty() ? marks->front().revision : -1;
   };
   Start();
-  while (written() != 100) std::this_thread::yield();
+  testing::WaitWhile([&] { return written() != 100; });
   revision = 200;
   worker_.reset();
   EXPECT_EQ(written(), 200);

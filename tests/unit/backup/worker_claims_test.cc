@@ -7,6 +7,7 @@
 #include "exporter/base/text.h"
 #include "tests/unit/backup/worker_fixture.h"
 #include "tests/unit/support/has_parts.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::backup {
 namespace {
@@ -64,7 +65,7 @@ class ClaimsTest : public WorkerTest {
     settings_.config.scheduled_bandwidth_limit = 1'000'000;
     lock_->Say({ClaimVerdict::kHeld});
     Start();
-    while (lock_->calls().size() < 3) std::this_thread::yield();
+    testing::WaitWhile([&] { return lock_->calls().size() < 3; });
     return worker_->History().at(0).id;
   }
 
@@ -100,7 +101,7 @@ TEST_F(ClaimsTest, AClaimEndsWithItsJob) {
                         c.fails ? Status(Code::kUnavailable, "reset") : Status(), false});
     const Job job = Await(Request());
     EXPECT_EQ(job.state, c.state) << job.error;
-    while (lock_->calls().size() < c.calls.size()) std::this_thread::yield();
+    testing::WaitWhile([&] { return lock_->calls().size() < c.calls.size(); });
     Calls calls = c.calls;
     if (calls.back() == "done *") calls.back() = "done " + job.backup_ids.at(0);
     EXPECT_EQ(lock_->calls(), calls);
@@ -116,7 +117,7 @@ TEST_F(ClaimsTest, AClaimEndsWithItsJob) {
 TEST_F(ClaimsTest, ARunIsNamedByItsTick) {
   settings_.config.schedules = {{.name = "hourly", .every = std::chrono::hours(1)}};
   Start();
-  while (lock_->calls().size() < 2) std::this_thread::yield();
+  testing::WaitWhile([&] { return lock_->calls().size() < 2; });
   EXPECT_EQ(lock_->calls()[0], "claim prod/schedule/hourly/2026-11-23T10:00:00.000Z");
 }
 
@@ -132,7 +133,7 @@ TEST_F(ClaimsTest, AShutdownWhileAnotherOneIsAtItLeavesTheJobToTheNextStart) {
   lock_->Say({ClaimVerdict::kHeld});
   Start();
   const std::string id = Request();
-  while (lock_->calls().size() < 3) std::this_thread::yield();
+  testing::WaitWhile([&] { return lock_->calls().size() < 3; });
   worker_.reset();
   EXPECT_EQ(Backups(), 0U);
   lock_->Say({ClaimVerdict::kDone});
@@ -145,7 +146,7 @@ TEST_F(ClaimsTest, AnotherOneIsWaitedForOnlySoLong) {
   lock_->Say({ClaimVerdict::kHeld});
   Start();
   const std::string id = Request();
-  while (lock_->calls().size() < 3) std::this_thread::yield();
+  testing::WaitWhile([&] { return lock_->calls().size() < 3; });
   clock_.Advance(std::chrono::hours(1));
   const Job job = Await(id);
   EXPECT_EQ(job.state, JobState::kSucceeded) << job.error;

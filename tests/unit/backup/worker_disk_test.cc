@@ -4,6 +4,7 @@
 #include "exporter/backup/projection.h"
 #include "exporter/backup/thinning.h"
 #include "tests/unit/backup/worker_fixture.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::backup {
 namespace {
@@ -140,7 +141,7 @@ TEST_F(DiskBudgetTest, ABackupFailsVisiblyIfNotEvenItsJobCanBeStored) {
   FailWhere(FileOperation::kCreate, "/");
   EXPECT_FALSE(worker_->Confirm(Reserve()).ok());
   const std::string scheduled = Request({.kind = TriggerKind::kSchedule});
-  while (!worker_->Find(scheduled)->ended()) std::this_thread::yield();
+  testing::WaitWhile([&] { return !worker_->Find(scheduled)->ended(); });
   EXPECT_EQ(worker_->Find(scheduled)->state, JobState::kFailed);
   EXPECT_TRUE(PageHas(R"(backup_failures_total{etcd_cluster="prod",stage="write"} 2)"));
 }

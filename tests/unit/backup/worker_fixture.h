@@ -18,6 +18,7 @@
 #include "tests/unit/support/faulty_files.h"
 #include "tests/unit/support/memory_files.h"
 #include "tests/unit/support/recording_logger.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::backup {
 
@@ -89,7 +90,7 @@ class WorkerTest : public ::testing::Test {
       if (operation == FileOperation::kList && path == kDirectory / kRequestsName) ++count;
       return false;
     });
-    while (count < looks) std::this_thread::yield();
+    testing::WaitWhile([&] { return count < looks; });
     files_.FailNever();
   }
   void HangStreams() { cluster_.SetScript({MakeStream(MakeEtcdDatabase(64 * 1024)), {}, true}); }

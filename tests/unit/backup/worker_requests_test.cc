@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "tests/unit/backup/worker_fixture.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::backup {
 namespace {
@@ -19,7 +20,7 @@ class RequestsTest : public WorkerTest {
     return job.id;
   }
   Job AwaitRequest(const std::string& id) {
-    while (!worker_->Find(id)) std::this_thread::yield();
+    testing::WaitWhile([&] { return !worker_->Find(id); });
     return Await(id);
   }
   std::size_t Lines(const std::string& text) const {
@@ -87,7 +88,7 @@ TEST_F(RequestsTest, ThatCannotBeRemovedAreCarriedOutOnceAllTheSame) {
   FailWhere(FileOperation::kRemove, kRequests.string());
   const std::string id = Drop(1);
   EXPECT_EQ(AwaitRequest(id).state, JobState::kSucceeded);
-  while (Lines("level=error") == 0) std::this_thread::yield();
+  testing::WaitWhile([&] { return Lines("level=error") == 0; });
   EXPECT_TRUE(disk_.Stat(kRequests / (id + ".json")).ok());
   files_.FailNever();
   AwaitLooks(3);
@@ -104,7 +105,7 @@ TEST_F(RequestsTest, ADirectoryThatCannotBeReadIsToldOnce) {
     if (look) ++looks;
     return look;
   });
-  while (looks < 10) std::this_thread::yield();
+  testing::WaitWhile([&] { return looks < 10; });
   EXPECT_EQ(Lines("level=error"), 1U);
   files_.FailNever();
   EXPECT_EQ(AwaitRequest(Drop(1)).state, JobState::kSucceeded);

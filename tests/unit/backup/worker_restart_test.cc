@@ -6,6 +6,7 @@
 
 #include "tests/unit/backup/worker_fixture.h"
 #include "tests/unit/support/has_parts.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::backup {
 namespace {
@@ -102,9 +103,9 @@ TEST_F(WorkerTest, TheBackupDoesNotDependOnStoringTheJob) {
     return o == FileOperation::kCreate && path.parent_path() == kJobs && ++saves > 1;
   });
   ASSERT_TRUE(worker_->Confirm(id).ok());
-  while (!worker_->Find(id)->ended()) std::this_thread::yield();
+  testing::WaitWhile([&] { return !worker_->Find(id)->ended(); });
   EXPECT_EQ(worker_->Find(id)->state, JobState::kSucceeded);
-  while (log_.Count({"level=warn", "job=" + id, "error="}) == 0) std::this_thread::yield();
+  testing::WaitWhile([&] { return log_.Count({"level=warn", "job=" + id, "error="}) == 0; });
   EXPECT_EQ(Backups(), 1U);
   worker_.reset();
   files_.FailNever();
@@ -129,7 +130,7 @@ TEST_F(WorkerTest, KeepsABoundedHistory) {
   const std::string oldest = worker_->History()[0].id;
   const std::string id = Request();
   EXPECT_EQ(Await(id).state, JobState::kSucceeded);
-  while (worker_->Find(oldest)) std::this_thread::yield();
+  testing::WaitWhile([&] { return worker_->Find(oldest); });
   worker_.reset();
   EXPECT_EQ(disk_.List(kJobs)->size(), kJobsKept);
   Start();
@@ -164,7 +165,7 @@ TEST_F(WorkerTest, NoFailingOperationLosesOrRepeatsAJob) {
     const std::string id = Reserve();
     files_.FailNth(n);
     const bool confirmed = worker_->Confirm(id).ok();
-    while (confirmed && !worker_->Find(id)->ended()) std::this_thread::yield();
+    testing::WaitWhile([&] { return confirmed && !worker_->Find(id)->ended(); });
     const bool succeeded = confirmed && worker_->Find(id)->state == JobState::kSucceeded;
     worker_.reset();
     const bool failed = files_.failed();

@@ -7,6 +7,7 @@
 #include "exporter/backup/render.h"
 #include "exporter/base/text.h"
 #include "tests/unit/backup/worker_fixture.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::backup {
 namespace {
@@ -26,7 +27,7 @@ class ScheduleTest : public WorkerTest {
  protected:
   // Waits until `count` jobs exist and have ended. Returns the jobs, oldest first.
   std::vector<Job> AwaitJobs(std::size_t count) {
-    while (worker_->History().size() < count) std::this_thread::yield();
+    testing::WaitWhile([&] { return worker_->History().size() < count; });
     for (const Job& job : worker_->History()) Await(job.id);
     AwaitLooks(1);
     return worker_->History();
@@ -94,7 +95,7 @@ TEST_F(ScheduleTest, ALimitedBackupHurriesOnceItsTimeIsOver) {
 TEST_F(ScheduleTest, CronWaitsForItsFirstTick) {
   Schedule(AtCron("30 10 * * *"));
   Start();
-  while (!disk_.Stat(kDirectory / kSchedulesName).ok()) std::this_thread::yield();
+  testing::WaitWhile([&] { return !disk_.Stat(kDirectory / kSchedulesName).ok(); });
   EXPECT_EQ(NextRun(), "10:30:00");
   EXPECT_TRUE(worker_->History().empty());
   clock_.Advance(std::chrono::minutes(15));
@@ -138,7 +139,7 @@ TEST_F(ScheduleTest, NeverQueuesTwoRunsOfOneSchedule) {
   cluster_.WaitUntilHanging();
   for (int passed = 1; passed <= 2; ++passed) {
     clock_.Advance(kHour);
-    while (!Skipped(passed)) std::this_thread::yield();
+    testing::WaitWhile([&] { return !Skipped(passed); });
   }
   EXPECT_EQ(Ticks(), "10:00") << "that one still runs";
   cluster_.Resume();
@@ -235,7 +236,7 @@ TEST_F(ScheduleTest, GoesOnFromNowWhereTheClockWasSetBack) {
   EXPECT_EQ(NextRun(), "09:00:00");
   // Once the worker itself has seen it.
   const auto stored = [this] { return *disk_.ReadAll(kDirectory / kSchedulesName, 1 << 16); };
-  while (stored().find("T08:15:00") == std::string::npos) std::this_thread::yield();
+  testing::WaitWhile([&] { return stored().find("T08:15:00") == std::string::npos; });
   clock_.Advance(std::chrono::minutes(45));
   AwaitJobs(2);
   clock_.Advance(kHour);
@@ -273,7 +274,7 @@ TEST_F(ScheduleTest, ARunWhoseJobCannotBeStoredTakesItsBackupOnce) {
   Schedule(Hourly());
   FailWhere(FileOperation::kCreate, "/jobs/");
   Start();
-  while (log_.Count({"backup taken"}) == 0) std::this_thread::yield();
+  testing::WaitWhile([&] { return log_.Count({"backup taken"}) == 0; });
   AwaitLooks(2);
   EXPECT_EQ(Ticks(), "10:00");
   EXPECT_EQ(Backups(), 1U);

@@ -7,6 +7,7 @@
 
 #include "tests/unit/backup/worker_fixture.h"
 #include "tests/unit/support/has_parts.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::backup {
 namespace {
@@ -99,7 +100,7 @@ TEST_F(SpaceTest, BeginsAnewAfterAShutdown) {
   work_->waits = true;
   Start();
   const std::string id = Ask();
-  while (!work_->is_waiting) std::this_thread::yield();
+  testing::WaitWhile([&] { return !work_->is_waiting; });
   const Job running = *worker_->Find(id);
   EXPECT_TRUE(running.is_freeing_space());
   worker_.reset();
@@ -126,10 +127,10 @@ TEST_F(SpaceTest, FollowsItsScheduleFromTheNextTickOn) {
   Start();
   EXPECT_FALSE(worker_->NextRun()) << "no backup is scheduled";
   // The schedule begins at 10:15.
-  while (!disk_.Stat(kDirectory / kSchedulesName).ok()) std::this_thread::yield();
+  testing::WaitWhile([&] { return !disk_.Stat(kDirectory / kSchedulesName).ok(); });
   EXPECT_TRUE(worker_->History().empty());
   clock_.Advance(std::chrono::hours(1));
-  while (worker_->History().empty()) std::this_thread::yield();
+  testing::WaitWhile([&] { return worker_->History().empty(); });
   const Job job = Await(worker_->History()[0].id);
   EXPECT_EQ(job.state, JobState::kSucceeded) << job.error;
   EXPECT_EQ(job.trigger.tick, "2026-11-23T11:00:00.000Z");
@@ -149,9 +150,9 @@ TEST_F(SpaceTest, DoesNotMakeUpForAMissedCronTime) {
     const auto text = disk_.ReadAll(kDirectory / kSchedulesName, 1 << 16);
     return text.ok() ? *text : "";
   };
-  while (read().empty()) std::this_thread::yield();
+  testing::WaitWhile([&] { return read().empty(); });
   clock_.Advance(std::chrono::hours(24));
-  while (read().find("T03:00") == std::string::npos) std::this_thread::yield();
+  testing::WaitWhile([&] { return read().find("T03:00") == std::string::npos; });
   EXPECT_TRUE(worker_->History().empty());
 }
 

@@ -7,6 +7,7 @@
 
 #include "tests/unit/backup/worker_fixture.h"
 #include "tests/unit/support/has_parts.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::backup {
 namespace {
@@ -111,9 +112,9 @@ TEST_F(WorkerTest, DoesNotRetryIfEtcdRejectsTheUser) {
   Start();
   EXPECT_EQ(Await(Request()).stage, "auth");
 
-  const Result<std::string> all = worker_->Reserve(
-      {.trigger = AlertTrigger("f2"),
-       .order = {.action = config::RuleAction::kSnapshotAllMembers}});
+  const Result<std::string> all =
+      worker_->Reserve({.trigger = AlertTrigger("f2"),
+                        .order = {.action = config::RuleAction::kSnapshotAllMembers}});
   ASSERT_TRUE(worker_->Confirm(*all).ok());
   EXPECT_EQ(Await(*all).stage, "auth");
   EXPECT_EQ(log_.Count({"level=warn", "pause="}), 0);
@@ -130,7 +131,7 @@ TEST_F(WorkerTest, TellsWhyATryFailedAndWhenTheNextIs) {
   worker_ = *std::move(worker);
   worker_->Start({});
   const std::string id = Request();
-  while (!worker_->Find(id)->next_try) std::this_thread::yield();
+  testing::WaitWhile([&] { return !worker_->Find(id)->next_try; });
   const Job job = *worker_->Find(id);
   EXPECT_EQ(job.state, JobState::kRunning);
   EXPECT_EQ(job.stage, "connect");
@@ -159,9 +160,8 @@ TEST_F(WorkerTest, ABackupThatTheVotersAttestIsOfLevelThree) {
   EXPECT_EQ(Await(Request()).state, JobState::kSucceeded);
   const Manifest manifest = worker_->List()->backups.at(0);
   EXPECT_EQ(manifest.verification_level, 3);
-  EXPECT_TRUE(
-      testing::HasParts(snapshot::Describe(manifest.attestation),
-                        {"attested", "2", "3", "attest: quorum", "m1 (8211f1d0f64f3269)"}));
+  EXPECT_TRUE(testing::HasParts(snapshot::Describe(manifest.attestation),
+                                {"attested", "2", "3", "attest: quorum", "m1 (8211f1d0f64f3269)"}));
   EXPECT_EQ(manifest.revision, testing::kDatabaseRevision);
   EXPECT_EQ(manifest.quarantined, "");
   EXPECT_EQ(manifest.contents["keys"]["live"], 2);

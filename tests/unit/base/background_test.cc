@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "exporter/base/permits.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden {
 namespace {
@@ -26,7 +27,7 @@ class BackgroundTest : public ::testing::Test {
     thread_.Start(stop, {.round = round, .finish = [this] { ended_ = true; }});
   }
   void AwaitRounds(int count) const {
-    while (rounds_ < count) std::this_thread::yield();
+    testing::WaitWhile([&] { return rounds_ < count; });
   }
 
   Nanoseconds rest_ = kLong;
@@ -73,7 +74,7 @@ TEST_F(BackgroundTest, HungRoundsDelayNoOtherWorkAndLeaveNoThreads) {
   Start();
   AwaitRounds(101);
   hung.count_down();
-  while (count_threads() > before + 10) std::this_thread::yield();
+  testing::WaitWhile([&] { return count_threads() > before + 10; });
 }
 
 TEST_F(BackgroundTest, EndsAtOnceWithTheProcess) {
@@ -81,7 +82,7 @@ TEST_F(BackgroundTest, EndsAtOnceWithTheProcess) {
   Start(stop.get_token());
   AwaitRounds(1);
   stop.request_stop();
-  while (!ended_) std::this_thread::yield();
+  testing::WaitWhile([&] { return !ended_; });
 }
 
 TEST_F(BackgroundTest, StopWaitsForTheEndAndIsHarmlessAgain) {

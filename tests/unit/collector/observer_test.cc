@@ -9,6 +9,7 @@
 #include "exporter/metrics/page.h"
 #include "tests/unit/support/fake_cluster.h"
 #include "tests/unit/support/view_builder.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::collector {
 namespace {
@@ -368,7 +369,7 @@ TEST_F(ObserverTest, ScrapesArrivingTogetherShareOneFanOut) {
       observed.observation->Wait();
     });
   }
-  while (arrived < kScrapes) std::this_thread::yield();
+  testing::WaitWhile([&] { return arrived < kScrapes; });
   EXPECT_EQ(started().size(), 1U);
   started()[0]->Finish(MakeView());
   for (std::thread& scrape : scrapes) scrape.join();

@@ -15,6 +15,7 @@
 #include "tests/unit/support/faulty_files.h"
 #include "tests/unit/support/memory_files.h"
 #include "tests/unit/support/recording_logger.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::drill {
 
@@ -117,10 +118,10 @@ class DrillWorkerTest : public ::testing::Test {
     Start();
   }
   void AwaitDrills(std::size_t count) const {
-    while (drills_.count() < count) std::this_thread::yield();
+    testing::WaitWhile([&] { return drills_.count() < count; });
   }
   void AwaitLine(std::string_view text) const {
-    while (!log_.Contains(text)) std::this_thread::yield();
+    testing::WaitWhile([&] { return !log_.Contains(text); });
   }
   // Only the log line of a successful drill has this field.
   void AwaitSuccess() const { AwaitLine("hash_compared="); }

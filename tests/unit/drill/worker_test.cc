@@ -3,6 +3,7 @@
 
 #include "tests/unit/drill/worker_fixture.h"
 #include "tests/unit/support/has_parts.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::drill {
 namespace {
@@ -31,7 +32,7 @@ TEST_F(DrillWorkerTest, AnExpressionWaitsForItsTime) {
   Cron("30 * * * *");
   Start();
   // The schedule counts from the worker's first look, so the clock must not move before.
-  while (!disk_.Stat(kDirectory / "drills/schedule.json").ok()) std::this_thread::yield();
+  testing::WaitWhile([&] { return !disk_.Stat(kDirectory / "drills/schedule.json").ok(); });
   LetItLook();
   EXPECT_EQ(drills_.count(), 0U);
   EXPECT_EQ(worker_->NextRun(), backup::kNow + std::chrono::minutes(15));
@@ -95,7 +96,7 @@ TEST_F(DrillWorkerTest, RemovesAtTheStartWhatAKilledProcessHasLeft) {
     ASSERT_TRUE(disk_.MakeDirectories(scratch / "data").ok());
     ASSERT_TRUE(backup::WriteSynced(disk_, scratch / "backup", "database").ok());
     Start();
-    while (disk_.Stat(scratch).ok()) std::this_thread::yield();
+    testing::WaitWhile([&] { return disk_.Stat(scratch).ok(); });
     AwaitLine("directory=");
     EXPECT_FALSE(log_.Contains("level=warn"));
     worker_.reset();
@@ -112,7 +113,7 @@ TEST_F(DrillWorkerTest, OneDrillAtATimeOverAllClusters) {
   EXPECT_FALSE(turn_.TryTake(1)) << "still the other one's";
   other.reset();
   AwaitSuccess();
-  while (!turn_.TryTake(1)) std::this_thread::yield();
+  testing::WaitWhile([&] { return !turn_.TryTake(1); });
 }
 
 TEST_F(DrillWorkerTest, WaitsWhileTheCommandLineDrills) {
@@ -205,7 +206,7 @@ TEST_F(DrillWorkerTest, ADrillThatIsStoppedIsStillToCome) {
   drills_.Hang();
   Start();
   AwaitDrills(1);
-  while (!worker_->running()) std::this_thread::yield();
+  testing::WaitWhile([&] { return !worker_->running(); });
   stop_.request_stop();
   worker_->Stop();
   EXPECT_FALSE(worker_->running());

@@ -11,6 +11,7 @@
 #include "tests/unit/support/has_parts.h"
 #include "tests/unit/support/tcp_port.h"
 #include "tests/unit/support/temp_dir.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::etcd {
 namespace {
@@ -194,7 +195,7 @@ TEST_F(Snapshot, WaitsTenSecondsForTheFirstMessageAndLongerForTheOthers) {
                        {.kind = Kind::kHang},
                        {.remaining_bytes = 0, .blob = "def"}});
   std::jthread second([&] {
-    while (messages == 0) std::this_thread::yield();
+    testing::WaitWhile([&] { return messages == 0; });
     // The client waits for the second message by now; it looks at the clock every 100 ms.
     std::this_thread::sleep_for(Milliseconds(200));
     clock.Skip(Seconds(11));

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "tests/unit/support/bcrypt.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::http {
 namespace {
@@ -113,7 +114,7 @@ class Guessers {
         }
       });
     }
-    while (guesses_ < Passwords::kHashesMax) std::this_thread::yield();
+    testing::WaitWhile([&] { return guesses_ < Passwords::kHashesMax; });
   }
   ~Guessers() {
     done_ = true;

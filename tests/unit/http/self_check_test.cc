@@ -9,6 +9,7 @@
 #include "tests/unit/http/web_server.h"
 #include "tests/unit/support/tcp_port.h"
 #include "tests/unit/support/tries.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::http {
 namespace {
@@ -84,7 +85,7 @@ TEST_F(SelfCheck, FailsOnceEveryThreadHangs) {
   Start({.listen_addresses = {}, .threads = 2});
   std::vector<std::jthread> clients;
   for (int i = 0; i < 2; ++i) clients.emplace_back([this] { Get(port_, "/hang"); });
-  while (hanging < 2) std::this_thread::yield();
+  testing::WaitWhile([&] { return hanging < 2; });
   EXPECT_EQ(Check("127.0.0.1:0", Milliseconds(100)).code(), Code::kDeadlineExceeded);
   release.set_value();
   EXPECT_EQ(Check("127.0.0.1:0").message(), "");

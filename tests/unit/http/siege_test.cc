@@ -13,6 +13,7 @@
 #include "tests/unit/support/certificates.h"
 #include "tests/unit/support/tls_client.h"
 #include "tests/unit/support/tries.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::http {
 namespace {
@@ -281,7 +282,7 @@ TEST_F(Siege, LeavesARunningHandlerAlone) {
   Start({});
   HttpConnection patient(port_);
   patient.Send(FormatRequest("GET", "/slow", {}, ""));
-  while (!entered) std::this_thread::yield();
+  testing::WaitWhile([&] { return !entered; });
   const Crowd crowd = Connect(kIdle);
   ExpectHealth();
   release = true;

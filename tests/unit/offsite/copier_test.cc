@@ -10,6 +10,7 @@
 #include "exporter/offsite/mounted.h"
 #include "tests/unit/offsite/copies.h"
 #include "tests/unit/offsite/fussy_rclone.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::offsite {
 namespace {
@@ -302,10 +303,10 @@ TEST_F(CopierTest, CopiesByItselfAndWhenWoken) {
   Store(1);
   Copier copier(source_, {destination_}, MakeContext());
   copier.Start({});
-  while (Known().size() < 1) std::this_thread::yield();
+  testing::WaitWhile([&] { return Known().size() < 1; });
   Store(2);
   copier.Wake();
-  while (Known().size() < 2) std::this_thread::yield();
+  testing::WaitWhile([&] { return Known().size() < 2; });
   EXPECT_EQ(WholeCopies().size(), 2U);
 }
 
@@ -315,13 +316,13 @@ TEST_F(CopierTest, KnocksAgainOnlyAfterThePause) {
   Copier copier(source_, {destination_}, MakeContext());
   copier.Start({});
   const auto failures = [&] { return TheStore().State().failures; };
-  while (failures() < 1) std::this_thread::yield();
+  testing::WaitWhile([&] { return failures() < 1; });
   copier.Wake();
   clock_.Advance(RetryPause(1) - Seconds(1));
   std::this_thread::sleep_for(Milliseconds(50));
   EXPECT_EQ(failures(), 1);
   clock_.Advance(Seconds(1));
-  while (failures() < 2) std::this_thread::yield();
+  testing::WaitWhile([&] { return failures() < 2; });
 }
 
 TEST_F(CopierTest, ANewBackupGetsOneTryDuringThePause) {
@@ -330,11 +331,11 @@ TEST_F(CopierTest, ANewBackupGetsOneTryDuringThePause) {
   Copier copier(source_, {destination_}, MakeContext());
   copier.Start({});
   const auto failures = [&] { return TheStore().State().failures; };
-  while (failures() < 1) std::this_thread::yield();
+  testing::WaitWhile([&] { return failures() < 1; });
   clock_.Advance(Seconds(2));
   Store(1001);  // one second after the failure
   copier.Wake();
-  while (failures() < 2) std::this_thread::yield();
+  testing::WaitWhile([&] { return failures() < 2; });
   std::this_thread::sleep_for(Milliseconds(50));
   EXPECT_EQ(failures(), 2);
 }
@@ -346,7 +347,7 @@ TEST_F(CopierTest, ARestartRetriesWithoutThePause) {
   std::filesystem::remove(dir_ / "far");
   Copier copier(source_, {destination_}, MakeContext());
   copier.Start({});
-  while (!TheStore().State().up()) std::this_thread::yield();
+  testing::WaitWhile([&] { return !TheStore().State().up(); });
   EXPECT_EQ(WholeCopies().size(), 1U);
 }
 

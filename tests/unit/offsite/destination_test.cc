@@ -16,6 +16,7 @@
 #include "tests/unit/offsite/copies.h"
 #include "tests/unit/offsite/fussy_rclone.h"
 #include "tests/unit/support/has_parts.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::offsite {
 namespace {
@@ -480,7 +481,7 @@ TEST(Share, AHungAccessIsAbandonedAndBlocksNoOtherDirectory) {
   EXPECT_EQ(PingShare("/hung").code(), Code::kUnavailable);
   EXPECT_TRUE(PingShare("/another").ok());
   server.set_value();
-  while (!PingShare("/hung").ok()) std::this_thread::yield();
+  testing::WaitWhile([&] { return !PingShare("/hung").ok(); });
 }
 
 }  // namespace

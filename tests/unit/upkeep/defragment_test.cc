@@ -10,6 +10,7 @@
 #include "exporter/base/text.h"
 #include "tests/unit/support/has_parts.h"
 #include "tests/unit/support/recorded_progress.h"
+#include "tests/unit/support/wait.h"
 #include "tests/unit/upkeep/fake_upkeep.h"
 
 namespace warden::upkeep {
@@ -65,7 +66,7 @@ TEST_F(DefragmentTest, TouchesNoSecondMemberBeforeTheFirstIsBack) {
 TEST_F(DefragmentTest, LeavesTheOthersAloneIfItIsInterrupted) {
   upkeep_.OutliveCaller(1'000'000);
   std::jthread interrupter([this] {
-    while (upkeep_.calls().size() < 3) std::this_thread::yield();
+    testing::WaitWhile([&] { return upkeep_.calls().size() < 3; });
     stop_.request_stop();
   });
   const Status run = Run();
