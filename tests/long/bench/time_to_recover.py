@@ -257,7 +257,9 @@ class Site:
 
     def copy_file(self) -> float:
         self._clear()
-        return self._time("sh", "-c", 'cp "$0" "$1" && sync "$1"', self._backup, self._target / "db")
+        return self._time(
+            "sh", "-c", 'cp "$0" "$1" && sync "$1"', self._backup, self._target / "db"
+        )
 
     def lose_host(self) -> tuple[str, str, Values]:
         """Leaves only the destination and the recovery key, and returns the last state."""
