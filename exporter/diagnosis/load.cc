@@ -57,8 +57,14 @@ std::optional<Finding> FindExpensiveRequests(const Context& context,
   const std::optional<Interval> latest = observed.readings->Trailing(Seconds(3));
   if (!latest || FindSlowDisk(context, observed)) return std::nullopt;
   // A short lull must not restart the alert's timer.
+  constexpr Seconds kLullMax{45};
+  const SteadyTime now = context.evidence.view.began;
+  std::optional<SteadyTime>& last_seen = observed.member.record.expensive_reads;
+  const bool is_current = HasExpensiveReads(context, *latest);
+  if (is_current) last_seen = now;
+  if (!last_seen || now - *last_seen > kLullMax) return std::nullopt;
   const std::optional<Interval> recent =
-      HasExpensiveReads(context, *latest) ? latest : observed.readings->Trailing(Seconds(45));
+      is_current ? latest : observed.readings->Trailing(kLullMax);
   if (!recent || !HasExpensiveReads(context, *recent)) return std::nullopt;
   const double slow = recent->Increase(&Metrics::slow_requests);
   const double bytes = recent->Increase(&Metrics::sent_bytes);

@@ -150,6 +150,7 @@ void MemberRecord::ListFields(RecordFields& fields) {
   fields("is_in_outage", is_in_outage);
   fields("growth_before_exit", growth_before_exit);
   fields("slow_read", slow_read);
+  fields("expensive_reads", expensive_reads);
   fields("busiest_method", busiest_method);
   for (const Quantity& each : kQuantities) fields(each.name, this->*each.field, Presence::kAdded);
 }

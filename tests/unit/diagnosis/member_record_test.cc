@@ -192,6 +192,18 @@ TEST_F(Records, WatchTrafficIsNotBlamedOnExpensiveReads) {
   EXPECT_TRUE(HasParts(Join(verdict.ListMostUnusual(), "; "), {"m1 sends 4000 watch events/s"}));
 }
 
+TEST_F(Records, ExpensiveReadsOutlastAShortLull) {
+  Pass(kOneMinute, [&] {
+    pages[0].slow_requests += 10;
+    pages[0].ranges += 10;
+    pages[0].sent_bytes += 40e6;
+  });
+  Pass(kScrape);
+  EXPECT_TRUE(verdict.Has(Cause::kExpensiveRequests));
+  Pass(kOneMinute);
+  EXPECT_FALSE(verdict.Has(Cause::kExpensiveRequests));
+}
+
 TEST_F(Records, OneSlowProbeBetweenHealthyMembersDoesNotBlameThem) {
   pages[0].peers[kMemberIds[2]].round_trips.slow = 1;
   Pass(3 * kOneMinute, [&] { ProbeM3(0.5); });

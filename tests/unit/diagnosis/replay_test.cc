@@ -97,6 +97,7 @@ void CheckNotifications(const Recording& recording, const testing::Pager& pager,
     // This output is the source of "Time to alert" in docs/reference/performance.md.
     fmt::print("  {} ({}) after {:.0f} s\n", each.alert.alert,
                each.alert.is_critical ? "critical" : "warning", ToSeconds(each.at - began));
+    SCOPED_TRACE(each.alert.message.summary);
     EXPECT_GT(each.alert.Rank(), rank) << "a second notification must be an escalation";
     rank = each.alert.Rank();
     EXPECT_NE(each.alert.message.summary, "");
