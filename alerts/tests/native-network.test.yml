@@ -40,7 +40,7 @@ tests:
               summary: the round trip from member m1 of etcd cluster prod to member a2 is slow
               description: >-
                 1% of the round trips take over 151.5ms. The cluster is available, but requests may
-                be slow. First step: check the network between the two members.
+                be slow. First step: check the network between the two members, and their CPU.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerRoundTripSlow.md
       - eval_time: 33m
         alertname: EtcdPeerRoundTripSlow
@@ -71,7 +71,7 @@ tests:
                 member m1 of etcd cluster prod is failing to send messages to member a2
               description: >-
                 0.10 Raft messages per second cannot be sent. The cluster is available, but requests
-                may be slow. First step: check the network between the two members.
+                may be slow. First step: check the network between the two members, and their CPU.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md
       - eval_time: 30m
         alertname: EtcdPeerSendFailing
@@ -102,7 +102,7 @@ tests:
                 member c1 of etcd cluster clone is failing to send messages to member a2
               description: >-
                 1.00 Raft messages per second cannot be sent. The cluster is available, but requests
-                may be slow. First step: check the network between the two members.
+                may be slow. First step: check the network between the two members, and their CPU.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerSendFailing.md
 
   - name: four fifths of the files are not too many, and one more is

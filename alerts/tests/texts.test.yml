@@ -229,5 +229,5 @@ tests:
               summary: the round trip from member m1 of etcd cluster prod to a peer is slow
               description: >-
                 A threshold is exceeded. The cluster is available, but requests may be slow. First
-                step: check the network between the two members.
+                step: check the network between the two members, and their CPU.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdPeerRoundTripSlow.md

@@ -71,6 +71,7 @@ class Complete(DoctorTest):
         self.assertIn(checks.pop("projected disk use")["severity"], ("ok", "note"))
         self.assertEqual("note", checks.pop("recoverability")["severity"], "nas is a local disk")
         self.assertEqual("note", checks.pop("message labels")["severity"], "an upgrade step")
+        self.assertEqual("not checked", checks.pop("latency")["severity"], "too few samples")
         self.assertEqual("not checked", checks.pop("webhook")["severity"], "no Alertmanager runs")
         expected = {f"endpoint {endpoint}" for endpoint in self.cluster.endpoints} | {
             "members", "health", "certificates", "users", "snapshots", "clock", "backup directory",

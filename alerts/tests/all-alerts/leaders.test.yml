@@ -55,8 +55,8 @@ tests:
               summary: >-
                 etcd cluster prod has frequent leader elections
               description: >-
-                Each election stops writes for about a second. First step: check disk latency, CPU
-                and network on the member that keeps losing leadership.
+                Each election stops writes for about a second. First step: look for a leader with
+                a slow disk or too little CPU, and for a follower that keeps losing its connection.
               runbook_url: https://github.com/etcd-warden/etcd-warden/blob/main/alerts/runbooks/EtcdFrequentLeaderChanges.md
       # The first one is too long ago.
       - {eval_time: 26m, alertname: EtcdFrequentLeaderChanges, exp_alerts: []}

@@ -17,6 +17,13 @@ TABLE = json.loads((ROOT / "alerts/diagnosis.json").read_text())
 FIRING = 'count by (alertname, team) (ALERTS{alertstate="firing", alertname!="Watchdog"})'
 
 
+def read_source(name: str) -> str:
+    """The file in exporter/, with each constant of an alert replaced by the alert's name."""
+    header = (ROOT / "exporter/base/alert_names.h").read_text()
+    names = dict(re.findall(r'(k\w+) =\s+("\w+")', header))
+    return re.sub(r"alerts::(k\w+)", lambda m: names[m[1]], (ROOT / "exporter" / name).read_text())
+
+
 def select_problems() -> list[dict]:
     return [rule for rule in RULES if "alert" in rule and "etcdwarden_problem:" in rule["expr"]]
 
@@ -44,13 +51,13 @@ class Problems(unittest.TestCase):
     def test_the_rules_select_what_the_daemon_exports(self) -> None:
         exported = {*TABLE["alerts"], "EtcdRecoveryCheckFailed"}
         for source in ("collector/problems.cc", "health/backup_problems.cc"):
-            listed = re.search(r"Alerts = (.*?);", (ROOT / "exporter" / source).read_text(), re.S)
+            listed = re.search(r"Alerts = (.*?);", read_source(source), re.S)
             exported |= set(re.findall(r'"(\w+)"', listed[1]))
         current = [rule for rule in select_problems() if "# Deprecated" not in rule["expr"]]
         self.assertEqual(exported, {rule["alert"] for rule in current})
 
     def test_every_suppression_has_a_rule_that_follows_it(self) -> None:
-        source = (ROOT / "exporter/diagnosis/reporting.cc").read_text()
+        source = read_source("diagnosis/reporting.cc")
         inserts = "".join(re.findall(r"explained\.insert\((.*?)\);", source, re.S))
         expressions = "".join(rule["expr"] for rule in RULES)
         followed = set(re.findall(r'alert_suppressed\{alert="(\w+)"', expressions))
@@ -73,7 +80,7 @@ class Problems(unittest.TestCase):
 
     def test_every_quoted_text_is_one_that_the_daemon_exports(self) -> None:
         sources = ("collector/problems.cc", "health/backup_problems.cc")
-        code = "".join((ROOT / "exporter" / source).read_text() for source in sources)
+        code = "".join(map(read_source, sources))
         exported = set(TABLE["alerts"]) | set(re.findall(r'"(Etcd\w+)"', code))
         for rule in RULES:
             for text in rule.get("annotations", {}).values():
