@@ -130,7 +130,7 @@ TEST_F(WorkerTest, KeepsABoundedHistory) {
   const std::string oldest = worker_->History()[0].id;
   const std::string id = Request();
   EXPECT_EQ(Await(id).state, JobState::kSucceeded);
-  testing::WaitWhile([&] { return worker_->Find(oldest); });
+  testing::WaitWhile([&] { return worker_->Find(oldest).has_value(); });
   worker_.reset();
   EXPECT_EQ(disk_.List(kJobs)->size(), kJobsKept);
   Start();
