@@ -58,11 +58,11 @@ std::optional<Finding> FindExpensiveRequests(const Context& context,
   if (!latest || FindSlowDisk(context, observed)) return std::nullopt;
   // A short lull must not restart the alert's timer.
   constexpr Seconds kLullMax{45};
-  const SteadyTime now = context.evidence.view.began;
-  std::optional<SteadyTime>& last_seen = observed.member.record.expensive_reads;
+  const WallTime now = context.evidence.view.started;
+  std::optional<WallTime>& last_seen = observed.member.record.expensive_reads;
   const bool is_current = HasExpensiveReads(context, *latest);
   if (is_current) last_seen = now;
-  if (!last_seen || now - *last_seen > kLullMax) return std::nullopt;
+  if (!last_seen || std::chrono::abs(now - *last_seen) > kLullMax) return std::nullopt;
   const std::optional<Interval> recent =
       is_current ? latest : observed.readings->Trailing(kLullMax);
   if (!recent || !HasExpensiveReads(context, *recent)) return std::nullopt;

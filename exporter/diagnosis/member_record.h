@@ -34,7 +34,7 @@ struct MemberRecord {
   std::optional<MemoryGrowth> growth_before_exit;
   // The last read through the member that took longer than limits.slow_round_trip, or failed.
   std::optional<SteadyTime> slow_read;
-  std::optional<SteadyTime> expensive_reads;  // when the check last found them
+  std::optional<WallTime> expensive_reads;  // when the check last found them
   // The member responds to requests, but its metrics, which were readable before, time out.
   bool metrics_time_out = false;
   std::string busiest_method;
