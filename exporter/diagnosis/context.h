@@ -96,6 +96,8 @@ void CheckLinks(const Context& context);
 // slow_links.cc: peer latency and lost messages. Returns whether this member, and no other,
 // responds slowly to all peers.
 bool IsSlowForAllPeers(const Context& context, const ObservedMember& observed);
+// Whether the member's record has slow round trips on all of its links, unlike the other records.
+bool HasSlowestLinks(const Context& context, const MemberVerdict& member);
 void CheckSlowLinks(const Context& context);
 // servers.cc: frequent restarts or outages, and servers that share a member ID. Runs after
 // CheckCluster().

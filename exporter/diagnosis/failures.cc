@@ -197,7 +197,8 @@ std::optional<Finding> FindStuckReplication(const Context& context, const Observ
   const bool is_stuck = context.verdict.has_quorum == true && observed.member.lag > 0U &&
                         recent.now.has_leader == 1 && SendsRaftMessages(observed, recent) &&
                         recent.now.syncs.count == recent.before.syncs.count;
-  if (!is_stuck) return std::nullopt;
+  // A link that loses packets of any size also stalls the entries, while TCP waits to retransmit.
+  if (!is_stuck || HasSlowestLinks(context, observed.member)) return std::nullopt;
   return Finding{.cause = Cause::kReplicationStuck,
                  .found = "it receives heartbeats but no entries, and is " +
                           std::to_string(*observed.member.lag) + " behind",
@@ -290,6 +291,21 @@ Finding ExplainByCalls(const Context& context, const ObservedMember& observed) {
           .advice = FirstStepFor(Cause::kReadFails)};
 }
 
+// A follower needs the leader for each read and each entry. If it shows no fault of its own, a
+// leader that is slow for all peers is the better explanation.
+void AttributeToSlowLeader(const Context& context, const ObservedMember& observed,
+                           Finding& finding) {
+  if (finding.cause != Cause::kReadFails && finding.cause != Cause::kReplicationStuck) return;
+  const auto& status = observed.member.status;
+  const MemberVerdict* leader = status ? context.verdict.Find(status->leader_id) : nullptr;
+  if (leader == nullptr || leader == &observed.member || !HasSlowestLinks(context, *leader)) return;
+  finding.cause = Cause::kLinkSlow;
+  finding.peer = leader->Label();
+  finding.found += ", probably because its leader " + finding.peer + " has round trips of " +
+                   FormatLatency(leader->record.round_trip_seconds.value) + " or more to all peers";
+  finding.advice = "check the CPU and the network of " + finding.peer;
+}
+
 void AddHidden(const Context& context, const ObservedMember& observed) {
   const std::string why = "cannot be queried from here because it listens only on loopback";
   const MemberState state = observed.member.state;
@@ -334,6 +350,7 @@ void AddFailure(const Context& context, const ObservedMember& observed) {
   }
   if (!by_metrics) by_metrics = ExplainBySlowDisk(context, observed);
   Finding finding = by_metrics ? *std::move(by_metrics) : ExplainByCalls(context, observed);
+  AttributeToSlowLeader(context, observed, finding);
   finding.found = "is unhealthy: " + finding.found;
   const bool is_unexplained =
       finding.cause == Cause::kReadFails || finding.cause == Cause::kNoLeader;

@@ -19,8 +19,7 @@ constexpr Seconds kRoundTripSpan{30};
 
 void RecordMeasure(const Context& context, MemberRecord& record, Measure MemberRecord::*field,
                    double value) {
-  const double floor = std::ranges::find(kQuantities, field, &Quantity::field)->floor;
-  (record.*field).Add(value, floor, context.evidence.view.began);
+  (record.*field).Add(value, FloorOf(field), context.evidence.view.began);
 }
 
 void RecordOutage(const Context& context, const MemberVerdict& member, MemberRecord& record) {

@@ -2,6 +2,7 @@
 // this module.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <string>
 
@@ -40,5 +41,9 @@ inline constexpr auto kQuantities = std::to_array<Quantity>({
     {"logins", &MemberRecord::logins_per_second, 1, FormatCount, "serves {0} Authenticate calls/s"},
     {"sent", &MemberRecord::sent_bytes_per_second, 1e6, FormatSize, "sends {0}/s to clients"},
 });
+
+inline double FloorOf(Measure MemberRecord::*field) {
+  return std::ranges::find(kQuantities, field, &Quantity::field)->floor;
+}
 
 }  // namespace warden::diagnosis

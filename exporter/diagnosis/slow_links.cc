@@ -108,12 +108,8 @@ const ObservedMember* FindCulprit(const Context& context, const std::vector<Slow
   for (const ObservedMember& observed : context.members) {
     const auto count =
         std::ranges::count_if(links, [&](const SlowLink& link) { return link.Has(observed); });
-    const auto is_much_faster = [&](const ObservedMember& peer) {
-      return &peer == &observed || observed.member.record.round_trip_seconds.value >
-                                       kUnusualFactor * peer.member.record.round_trip_seconds.value;
-    };
     if (count > 1 && count == std::ssize(links)) return &observed;
-    if (count > 0 && std::ranges::all_of(context.members, is_much_faster)) return &observed;
+    if (count > 0 && HasSlowestLinks(context, observed.member)) return &observed;
   }
   return nullptr;
 }
@@ -139,6 +135,16 @@ bool IsSlowForAllPeers(const Context& context, const ObservedMember& observed) {
     }
   }
   return peers >= 2;
+}
+
+bool HasSlowestLinks(const Context& context, const MemberVerdict& member) {
+  const Measure& own = member.record.round_trip_seconds;
+  const auto is_much_faster = [&](const MemberVerdict& peer) {
+    return &peer == &member || own.value > kUnusualFactor * peer.record.round_trip_seconds.value;
+  };
+  return own.value >= FloorOf(&MemberRecord::round_trip_seconds) &&
+         context.evidence.view.began - own.measured <= kWindow &&
+         std::ranges::all_of(context.verdict.members, is_much_faster);
 }
 
 void CheckSlowLinks(const Context& context) {

@@ -99,6 +99,13 @@ def _find_blame(labels: dict[str, str], summary: str, text: str, advice: list[st
     return places
 
 
+def _find_victim(labels: dict[str, str], text: str, record: Any) -> str | None:
+    """The alert's member, if its client saw failures and the text traces them to the faulty one."""
+    name = labels.get("member", "")
+    has_failed = name in record["members"] and record["members"][name]["during"]["failed"] > 0
+    return name if has_failed and f"because its leader {record['member']} " in text else None
+
+
 def _judge_alert(verdict: Verdict, alert: Any, record: Any) -> None:
     kind, member, labels = BY_NAME[record["kind"]], record["member"], alert["labels"]
     text = "{summary}\n{description}".format_map(alert["annotations"])
@@ -117,6 +124,8 @@ def _judge_alert(verdict: Verdict, alert: Any, record: Any) -> None:
     statements = [each for each in clauses if each not in advice and not NEUTRAL.search(each)]
     faulty = {member} if seconds >= 0 else set()
     places = _find_blame(labels, text.splitlines()[0], text, advice)
+    if victim := _find_victim(labels, text, record):
+        places = [each for each in places if _find_members(each) != {victim} or each in advice]
     blames = {each for each in places if (named := _find_members(each)) and not named & faulty}
     verdict.blames |= blames
     verdict.false_causes |= {each for each in statements if _is_false(each, kind)}

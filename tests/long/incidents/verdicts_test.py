@@ -33,6 +33,13 @@ class VerdictsTest(unittest.TestCase):
             with self.subTest(text):
                 self.assertTrue(_judge("flapping-link", text, **labels).blames)
 
+    def test_failing_follower_may_be_the_subject_if_the_leader_is_named(self) -> None:
+        summary = "m1 cannot serve reads"
+        traced = (summary, "A read timed out, probably because its leader m3 has slow round trips.")
+        self.assertFalse(_judge("packet-loss", traced, member="m1").blames)
+        self.assertTrue(_judge("packet-loss", traced, failed=0, member="m1").blames)
+        self.assertTrue(_judge("packet-loss", (summary, "A read timed out."), member="m1").blames)
+
     def test_unusual_facts_neither_blame_nor_state_causes(self) -> None:
         text = "Unusual: m1 uses 0.9 CPU cores; m3 had 5 outages. First step: check m3's network."
         verdict = _judge("flapping-link", (ELECTIONS, text))

@@ -39,14 +39,28 @@ class Records : public ::testing::Test, public testing::Incident {
     const auto found = std::ranges::find(verdict.findings, cause, &Finding::cause);
     return found == verdict.findings.end() ? Finding() : *found;
   }
-  void ProbeM3(double seconds) {
+  void ProbeM3(double seconds) { Probe(2, seconds); }
+  // All links of the member with this index take `seconds`, and the others are fast.
+  void Probe(std::size_t slow, double seconds) {
     for (std::size_t from = 0; from < pages.size(); ++from) {
       for (auto& [id, peer] : pages.at(from).peers) {
-        const double trip = from == 2 || id == kMemberIds[3] ? seconds : 0.001;
+        const double trip = from == slow || id == kMemberIds.at(slow + 1) ? seconds : 0.001;
         etcd::Durations& trips = peer.round_trips;
         trips = {trips.count + 1, trips.seconds + trip, trips.slow + (trip > 0.15 ? 1 : 0)};
       }
     }
+  }
+  // m3 keeps replying to the heartbeats of m1, but gets no entries.
+  void StarveM3(std::size_t slow) {
+    Pass(kOneMinute, [&] { Probe(slow, 0.25); });
+    testing::FailRead(view.endpoints[2]);
+    sync_seconds[2] = 0;
+    view.endpoints[2].status.value->raft_applied_index -= 70;
+    Run(kOneMinute, [&] {
+      Probe(slow, 0.25);
+      pages[2].peers[kMemberIds[1]].sent_bytes += 7000;
+      pages[0].peers[kMemberIds[3]].received_bytes += 7000;
+    });
   }
   void StartTerm(std::uint64_t term) {
     for (etcd::EndpointView& each : view.endpoints) each.status.value->raft_term = term;
@@ -116,6 +130,21 @@ TEST_F(Records, APageWithoutACauseStatesTheLagAndTheRoundTrips) {
   EXPECT_TRUE(HasParts(alert.message.summary, {"2063 entries behind"}));
   EXPECT_TRUE(HasParts(Join(alert.message.unusual, "; "),
                        {"m3 is 2100 entries behind", "m3 has peer round trips of 800 ms"}));
+}
+
+TEST_F(Records, AFollowerOfASlowLeaderPointsToTheLeader) {
+  StarveM3(0);
+  ASSERT_EQ(ListSent(), "EtcdMemberNotWorking critical");
+  const AlertCandidate& alert = sent()[0].alert;
+  EXPECT_EQ(alert.likely_cause, Cause::kLinkSlow);
+  EXPECT_TRUE(HasParts(alert.message.summary, {"no entries", "its leader m1", "250 ms"}));
+  EXPECT_TRUE(HasParts(alert.message.first_step, {"network of m1"}));
+}
+
+TEST_F(Records, MissingEntriesOnALossyLinkAreNotBlamedOnTheMtu) {
+  StarveM3(2);
+  ASSERT_EQ(ListSent(), "EtcdMemberNotWorking critical");
+  EXPECT_EQ(sent()[0].alert.likely_cause, Cause::kReadFails);
 }
 
 TEST_F(Records, MetricsThatBeginToTimeOutSuggestTheMtu) {
