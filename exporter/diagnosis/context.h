@@ -127,8 +127,9 @@ void AdjustSeverities(const Context& context);
 
 // For a member whose record has `metrics_time_out`.
 inline constexpr const char* kLargeResponseAdvice =
-    "large packets may be getting lost, or its link or disk may be saturated; check the MTU with "
-    "`ping -M do -s 1472`, then the link's load, and the disk with `iostat -x 1`";
+    "its network may be saturated or losing packets, perhaps only large packets, or its disk may "
+    "be slow; check the loss and the MTU with `ping -M do -s 1472`, then the link's load, and the "
+    "disk with `iostat -x 1`";
 
 std::string FormatCount(double count);      // "41"
 std::string FormatLatency(double seconds);  // "200 ms", "1.2 s"

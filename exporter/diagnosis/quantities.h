@@ -25,6 +25,10 @@ inline std::string FormatCores(double cores) {
   return FormatCount(cores * 100) + " %";
 }
 
+inline std::string FormatByteRate(double bytes_per_second) {
+  return FormatSize(bytes_per_second) + "/s";
+}
+
 inline constexpr auto kQuantities = std::to_array<Quantity>({
     {"lag", &MemberRecord::lag, 100, FormatCount, "is {0} entries behind"},
     {"read", &MemberRecord::read_seconds, 0.25, FormatLatency, "takes {0} for a read"},
@@ -39,7 +43,7 @@ inline constexpr auto kQuantities = std::to_array<Quantity>({
     {"calls", &MemberRecord::calls_per_second, 50, FormatCount, "serves {0} {1} calls/s"},
     // Checking one password takes about 70 ms of CPU time.
     {"logins", &MemberRecord::logins_per_second, 1, FormatCount, "serves {0} Authenticate calls/s"},
-    {"sent", &MemberRecord::sent_bytes_per_second, 1e6, FormatSize, "sends {0}/s to clients"},
+    {"sent", &MemberRecord::sent_bytes_per_second, 1e6, FormatByteRate, "sends {0} to clients"},
 });
 
 inline double FloorOf(Measure MemberRecord::*field) {

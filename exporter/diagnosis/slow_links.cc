@@ -111,7 +111,12 @@ const ObservedMember* FindCulprit(const Context& context, const std::vector<Slow
     if (count > 1 && count == std::ssize(links)) return &observed;
     if (count > 0 && HasSlowestLinks(context, observed.member)) return &observed;
   }
-  return nullptr;
+  // A single link does not say which end is slow, but the reads through the members can.
+  const auto had_slow_read = [&](const ObservedMember& each) { return HadSlowRead(context, each); };
+  if (links.size() != 1 || std::ranges::count_if(context.members, had_slow_read) != 1)
+    return nullptr;
+  const ObservedMember& slow = *std::ranges::find_if(context.members, had_slow_read);
+  return links.front().Has(slow) ? &slow : nullptr;
 }
 
 // Whether any probe from `from` to `to` was slow, within all available readings.

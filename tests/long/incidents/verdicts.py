@@ -34,6 +34,7 @@ IMPERATIVE = re.compile(
 # A condition, or a remark on what is unknown, asserts nothing.
 NEUTRAL = re.compile(r"^(if|unless) |not (been |yet )*(judged|checked)|cannot fire", re.IGNORECASE)
 SLOW_WRITE_SECONDS = 0.1
+STALLED_WRITE_SECONDS = 1
 
 
 @dataclass
@@ -100,10 +101,13 @@ def _find_blame(labels: dict[str, str], summary: str, text: str, advice: list[st
 
 
 def _find_victim(labels: dict[str, str], text: str, record: Any) -> str | None:
-    """The alert's member, if its client saw failures and the text traces them to the faulty one."""
+    """The alert's member, if its client suffered and the text traces that to the faulty leader."""
     name = labels.get("member", "")
-    has_failed = name in record["members"] and record["members"][name]["during"]["failed"] > 0
-    return name if has_failed and f"because its leader {record['member']} " in text else None
+    if name not in record["members"]:
+        return None
+    during = record["members"][name]["during"]
+    has_suffered = during["failed"] > 0 or during["p90"] > STALLED_WRITE_SECONDS
+    return name if has_suffered and f"because its leader {record['member']} " in text else None
 
 
 def _judge_alert(verdict: Verdict, alert: Any, record: Any) -> None:

@@ -240,6 +240,15 @@ TEST_F(Records, OneSlowProbeBetweenHealthyMembersDoesNotBlameThem) {
   EXPECT_EQ(verdict.findings[0].member, "m3");
 }
 
+TEST_F(Records, ASingleSlowLinkIsReportedOnTheEndWithSlowReads) {
+  view.endpoints[2].read->duration = Milliseconds(500);
+  Pass(3 * kOneMinute, [&] {
+    etcd::Durations& trips = pages[0].peers[kMemberIds[3]].round_trips;
+    trips = {trips.count + 1, trips.seconds + 0.5, trips.slow + 1};
+  });
+  EXPECT_EQ(Find(Cause::kLinkSlow).member, "m3");
+}
+
 TEST_F(Records, SlowCommitsAreANoteUntilClientsFeelThem) {
   const auto compact = [&] {
     pages[0].commits.slow += 1;
