@@ -74,7 +74,6 @@ class Verifier {
     const std::string snap = SnapFileBytes(options_.cluster, options_.database.target);
     CheckBytes("snap_file", layout_.snap_file, snap, snap.size());
     Status read = InspectDatabase();
-    log.get();
     // The snapshot was read meanwhile.
     Result<Expectation> expected = expecting_.get();
     if (!expected.ok()) return expected.error().WithContext("the snapshot");
@@ -82,6 +81,7 @@ class Verifier {
     verification_.snapshot_revision = expected_.revision;
     if (expected_.hash.ok()) verification_.snapshot_hash = *expected_.hash;
     if (read.ok()) read = CheckDatabase();
+    log.get();
     if (!read.ok()) {
       if (read.code() == Code::kCancelled) return read;
       // What was not looked at has not passed.
