@@ -49,7 +49,7 @@ std::optional<UnusualFact> FindOutlier(const Context& context, const Quantity& q
     highest = &member;
     value = own;
   }
-  if (value < quantity.floor) return std::nullopt;
+  if (highest == nullptr || value < quantity.floor) return std::nullopt;
   const Measure& measure = highest->record.*quantity.field;
   const bool stands_out = value >= kUnusualFactor * of_peers;
   if (!stands_out && !(value >= kUnusualFactor * measure.usual)) return std::nullopt;
