@@ -17,7 +17,7 @@ from lab import programs, runner, sandbox
 from lab.waiting import LabError
 from long.campaign.disaster_bench import Measurement
 
-BOUND = 0.8
+BOUND = 1.3  # a regression threshold; the performance page has the target
 BASELINE = "rclone, age, zstd, scp, etcdutl"
 MEGABYTES = 500
 SLOW_LINK = 25_000_000

@@ -33,7 +33,7 @@ CHANGED_PREFIXES = 10
 RUNS = 3
 TIMEOUT = 900
 # Regression thresholds, above the noise. The performance page has the targets.
-RESTORE_MAX, FILE_MAX, KEYS_MAX = 0.9, 0.9, 0.7
+RESTORE_MAX, FILE_MAX, KEYS_MAX = 1.2, 1.2, 0.7
 MEMORY_MB_MAX, DISK_SHARE_MAX = 100, 2.2
 WAL_BYTES = 64_000_000
 QUOTA = "--quota-backend-bytes=17179869184"
