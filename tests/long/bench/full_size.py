@@ -48,6 +48,8 @@ STEPS = [
     ("no failed scrape", Job.check_scrapes, False),
     ("no false alert", Job.check_alerts, False),
     ("no failed write, backup or upload", Job.check_failures, False),
+    # A separate step, so that the old backups do not count as the recovery's disk use.
+    ("lose the host", Job.lose_host, False),
     ("point-in-time recovery", Job.recover_on_empty_host, True),
     ("recovered data and quota", Job.check_recovered, False),
 ]

@@ -293,13 +293,16 @@ class Job:
             query = f"resets(etcdwarden_{name}[1d]) > 0"
             expect(not self.prometheus.query(query), f"an upload failed; see {self.daemon.log}")
 
-    def recover_on_empty_host(self) -> None:
+    def lose_host(self) -> None:
         member = self.database.member
         self.client.stop()
         for process in (self.prometheus, self.daemon, member):
             process.kill()
         for directory in (self.home, member.data):
             shutil.rmtree(directory)
+
+    def recover_on_empty_host(self) -> None:
+        member = self.database.member
         plan, data = self.volume / "plan.json", f"--data-dir={self.volume / 'etcd'}"
         member.argv.append(data)
         self._run(

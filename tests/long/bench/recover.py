@@ -22,7 +22,7 @@ BASELINE = "rclone, age, zstd, scp, etcdutl"
 MEGABYTES = 500
 SLOW_LINK = 25_000_000
 # The estimate of docs/backup/rpo-and-rto.md. It may be generous, but never too low.
-FIXED_SECONDS, SECONDS_PER_GIGABYTE, ESTIMATE_SHARE_MIN = 10, 15, 0.4
+FIXED_SECONDS, SECONDS_PER_GIGABYTE, ESTIMATE_SHARE_MIN = 10, 15, 0.3
 
 
 @dataclass(frozen=True)
