@@ -337,6 +337,9 @@ Result<bool> IsOwnTimeline(const ListedTimeline& timeline, const TimelineView& v
     if (chain->is_fetched() || !view.states->HasChain(chain->id)) continue;
     const archive::Chain* copy =
         timeline.reader == nullptr ? nullptr : timeline.reader->listing().Find(chain->id);
+    // A new chain's record is uploaded after its first segment, which this host may be unable to
+    // decrypt. Until the record arrives, the chain is on no timeline.
+    if (copy != nullptr && copy->cluster_id == 0) continue;
     if (copy != nullptr) return timeline.reader->eras().Of(*copy) == timeline.era;
     if (timeline.reader != nullptr) return false;
   }

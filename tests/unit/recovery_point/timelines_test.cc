@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "exporter/archive/copies.h"
+#include "exporter/archive/copy_names.h"
 #include "exporter/backup/loss_record.h"
 #include "exporter/base/text.h"
 #include "exporter/recovery_point/resolve.h"
@@ -18,6 +19,7 @@
 #include "tests/unit/archive/recorded.h"
 #include "tests/unit/recovery_point/backup_directory_fixture.h"
 #include "tests/unit/support/has_parts.h"
+#include "tests/unit/support/process.h"
 
 namespace warden::recovery_point {
 namespace {
@@ -254,6 +256,28 @@ TEST_F(TimelinesTest, LatestIncludesTheNewerArchiveOfAReplica) {
     EXPECT_EQ(OpenOn(host, {.source = "latest"})->location.point.value().time, end);
   }
   EXPECT_TRUE(LatestForHost("prod").is_own);
+}
+
+// A chain's first segment is uploaded before its record, and the host cannot decrypt the segment.
+TEST_F(TimelinesTest, AHostRecognizesItsTimelineWhileANewChainIsBeingUploaded) {
+  ASSERT_EQ(testing::Run({"age-keygen", "-o", dir_ / "key"}).exit_code, 0);
+  const std::string recipient = testing::Run({"age-keygen", "-y", dir_ / "key"}).output;
+  destination_.age_recipients = {std::string(Trim(recipient))};
+  Configure(true);
+  Serve("prod", Seconds(0), production_, 4);
+  Serve("prod", Seconds(60), production_, 4);
+  const std::string chain = archive::ArchiveStore(posix_, dir_ / "prod").List()->chains.back().id;
+  std::vector<Files::Path> records;
+  for (const auto& each : std::filesystem::recursive_directory_iterator(dir_ / "far")) {
+    const auto name = archive::ParseChainRecordName(each.path().filename());
+    if (name && name->chain == chain) records.push_back(each.path());
+  }
+  ASSERT_FALSE(records.empty());
+  for (const Files::Path& record : records) std::filesystem::remove(record);
+
+  const Latest latest = LatestForHost("prod");
+  EXPECT_EQ(latest.doubt.message(), "");
+  EXPECT_TRUE(latest.is_own);
 }
 
 TEST_F(TimelinesTest, ARecordedLossNeedsAChoiceUntilItIsAccepted) {
