@@ -303,6 +303,17 @@ TEST_F(AttestedTakeTest, KeepsTheLastSnapshotWhereTheVotersContradictThemAll) {
   EXPECT_EQ(cluster_.asked().size(), 3U);
 }
 
+TEST_F(AttestedTakeTest, KeepsTheEvidenceOfAMismatchIfNoOtherMemberSendsASnapshot) {
+  SayAll(testing::HashOfEtcdDatabase() + 1);
+  for (const int n : {1, 3})
+    cluster_.SetScript(HostOf(n) + ":2379", {{}, Status(Code::kUnavailable, "reset"), false});
+  const TakeOutcome outcome = TakeIt(config::AttestPolicy::kAll);
+  ASSERT_TRUE(outcome.taken) << outcome.error.status.message();
+  EXPECT_EQ(outcome.taken->attestation.verdict, Verdict::kMismatch);
+  EXPECT_EQ(outcome.taken->source.member_name, "m2");
+  EXPECT_TRUE(IsLeft());
+}
+
 TEST_F(AttestedTakeTest, LeavesAMemberThatTheVotersContradictForTheNext) {
   SayAll(testing::HashOfEtcdDatabase());
   BoltBuckets buckets = EtcdBuckets();
