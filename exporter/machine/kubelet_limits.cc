@@ -169,6 +169,14 @@ Result<std::optional<KubeletLimits>> EvaluateKubelet(const SettingsFiles& files,
 
 }  // namespace
 
+Files::Path FindKubeletRoot(Files& files) {
+  const EditedTexts unedited;
+  const auto command = ReadKubeletCommand(SettingsFiles(files, unedited), "kubelet.service")
+                           .IgnoreError("most kubelets use the default");
+  ProgramFlags flags = ReadFlags(command.value_or(KubeletWords()));
+  return flags.try_emplace("root-dir", kKubeletDirectories.front()).first->second;
+}
+
 Result<std::optional<KubeletLimits>> ReadKubeletLimits(Files& files) {
   const EditedTexts unedited;
   const SettingsFiles reader(files, unedited);

@@ -1,4 +1,4 @@
-// Reads the free disk space thresholds of this host's kubelet.
+// Reads the free disk space thresholds and the root directory of this host's kubelet.
 #pragma once
 
 #include <cstdint>
@@ -21,5 +21,8 @@ struct KubeletLimits {
 
 // nullopt: the host has no kubelet. Fails if its settings cannot be read.
 Result<std::optional<KubeletLimits>> ReadKubeletLimits(Files& files);
+
+// The --root-dir of kubelet.service, or the default if it has none or cannot be read.
+Files::Path FindKubeletRoot(Files& files);
 
 }  // namespace warden::machine

@@ -5,6 +5,7 @@
 
 #include "exporter/base/environment.h"
 #include "exporter/base/text.h"
+#include "exporter/machine/kubelet_limits.h"
 #include "exporter/machine/preflight.h"
 #include "exporter/machine/settings_files.h"
 #include "exporter/machine/systemd.h"
@@ -26,7 +27,7 @@ Status CheckKubeletRuns(const NodeContext& context) {
 bool MayHaveSandbox(const Pod& pod, const NodeContext& context) {
   if (context.probes.SeesSandbox(pod.name, context.env.stop)) return true;
   Files& files = context.env.files;
-  const Files::Path pods = "/var/lib/kubelet/pods";
+  const Files::Path pods = FindKubeletRoot(files) / "pods";
   const auto entries = files.ListNames(pods).IgnoreError("the kubelet may use another directory");
   const auto has_container = [&](const DirectoryEntry& entry) {
     return MayExist(files, pods / entry.name / "containers" / pod.name);

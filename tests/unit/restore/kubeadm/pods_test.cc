@@ -88,6 +88,15 @@ TEST_F(KubeadmPodsStop, WithoutCrictlDataStaysInPlaceWhileTheKubeletKeepsThePods
   }
 }
 
+TEST_F(KubeadmPodsStop, ThePodsDirectoryIsFoundBelowACustomRootDirectory) {
+  node.Write("/etc/systemd/system/kubelet.service",
+             "[Service]\nExecStart=/usr/bin/kubelet --root-dir=/data/kubelet\n");
+  node.Write("/data/kubelet/pods/1234/containers/etcd/termination-log", "");
+  node.has_crictl = false;
+  EXPECT_TRUE(Run().ok());
+  EXPECT_TRUE(Said({"etcd pod", "continuing"})) << "it has waited for the kubelet";
+}
+
 TEST_F(KubeadmPodsStop, ALeftoverPodDirectoryOnlyDelaysARestoreWithoutCrictl) {
   node.Write("/var/lib/kubelet/pods/1234/containers/etcd/termination-log", "");
   for (const bool has_crictl : {false, true}) {
