@@ -101,8 +101,11 @@ std::optional<DownExplanation> ExplainDownEtcd(const DownEtcd& etcd, const mvcc:
   } else if (end) {
     if (etcd.setup && cause != EndCause::kOther)
       finding.advice = AdviseOnEndIn(*etcd.setup, *end, etcd.name);
-    const char* const verb = is_running ? "is running but reports" : "exited with";
-    finding.found = fmt::format("{} {} {}", who, verb, DescribeEnd(*end));
+    // Most causes cannot be checked without a start, so the text must not present them as current.
+    const bool has_meaning = !FailureOf(cause).meaning.empty();
+    finding.found = is_running ? fmt::format("{} is running but reports {}", who, DescribeEnd(*end))
+                               : fmt::format("{} exited with {}{}", who, DescribeEnd(*end),
+                                             has_meaning ? " (as of that exit)" : "");
   } else if (etcd.is_running.has_value()) {
     finding.found = fmt::format("{} is not running; {}", who, DescribeLastLine(etcd.log));
   } else {

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "exporter/base/text.h"
+#include "exporter/base/version.h"
 #include "exporter/datadir/target.h"
 #include "exporter/datadir/wal.h"
 #include "exporter/machine/listens.h"
@@ -75,6 +76,13 @@ std::string DescribeChange(const InstalledEtcd& etcd, const EtcdSetup& setup, co
     const auto data = datadir::ParseTarget(setup.stored.cluster_version);
     if (binary.ok() && data.ok() && *binary == *data)
       return "the installed etcd " + setup.version + " matches its data now";
+  }
+  // The member's ID is read from the WAL, which a start with an empty directory does not leave.
+  if (end.cause == EndCause::kDataMissing && setup.stored.id != 0)
+    return "its data directory has a member's data now";
+  if (end.cause == EndCause::kV2Data && !setup.version.empty()) {
+    if (!VersionAtLeast(setup.version, 3, 6))
+      return "the installed etcd " + setup.version + " accepts v2 data";
   }
   // A quota does not show in the free space.
   if (end.cause == EndCause::kDiskFull && end.message.find("quota") == std::string::npos) {

@@ -286,6 +286,25 @@ TEST_F(MismatchesTest, ADiskIsNoLongerFullOnceAWalFileFits) {
       HasParts(DescribeOutdatedEnd(etcd, setups_[0], {.files = files}).message(), {"free now"}));
 }
 
+TEST_F(MismatchesTest, MissingAndV2DataAreCheckedAgain) {
+  const InstalledEtcd etcd{.source = "etcd.service"};
+  EtcdSetup setup{.version = "3.6.1"};
+  const auto explain = [&] {
+    setup.resolved_failure = DescribeOutdatedEnd(etcd, setup, Env{});
+    const DownEtcd down{.source = etcd.source, .is_running = false, .setup = setup};
+    return ExplainDownEtcd(down).value().finding.found;
+  };
+  setup.failure = EtcdEnd{EndCause::kV2Data, "illegal v2store content"};
+  EXPECT_TRUE(HasParts(explain(), {"v2 API data", "as of that exit"}));
+  setup.version = "3.5.21";
+  EXPECT_TRUE(HasParts(explain(), {"3.5.21 accepts v2 data"}));
+
+  setup.failure = EtcdEnd{EndCause::kDataMissing, "member 1 has already been bootstrapped"};
+  EXPECT_TRUE(HasParts(explain(), {"is empty", "as of that exit"}));
+  setup.stored.id = 1;
+  EXPECT_TRUE(HasParts(explain(), {"has a member's data now"}));
+}
+
 TEST_F(MismatchesTest, ARejectedFlagIsLocatedInItsOwnFile) {
   const auto unit = directory_.Write("unit", "ExecStart=/usr/bin/etcd --old-token=secret\n");
   InstalledEtcd etcd{.source = "etcd.service", .data_dir = unit.parent_path() / "data"};
