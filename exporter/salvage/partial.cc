@@ -127,7 +127,8 @@ class PartialWriter {
     for (const SurvivingRecord& place : keys_.records) {
       if (env_.stop.stop_requested()) return {Code::kCancelled, "cancelled"};
       WARDEN_ASSIGN_OR_RETURN(const auto run, reader.Read(place.page, {}));
-      WARDEN_ASSIGN_OR_RETURN(const auto leaf, bbolt::Node::Parse(run.bytes, place.page));
+      WARDEN_ASSIGN_OR_RETURN(const auto page, bbolt::Node::Parse(run.bytes, place.page));
+      const bbolt::Node leaf = FindKeyLeaf(page);
       if (place.element >= leaf.count()) {
         return {Code::kAborted, "the database changed while it was read", "stop etcd"};
       }

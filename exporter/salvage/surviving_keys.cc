@@ -102,11 +102,22 @@ class KeyCollector {
 
 }  // namespace
 
+bbolt::Node FindKeyLeaf(const bbolt::Node& leaf) {
+  for (std::uint32_t i = 0; i < leaf.count(); ++i) {
+    const bbolt::Element entry = leaf[i];
+    if (entry.flags != bbolt::Element::kBucket || entry.key != mvcc::kKeyBucket) continue;
+    if (entry.value.size() <= bbolt::kBucketHeaderBytes) break;  // it has pages of its own
+    const auto keys = bbolt::Node::ParseInline(entry.value.substr(bbolt::kBucketHeaderBytes));
+    if (keys.ok()) return *keys;
+  }
+  return leaf;
+}
+
 Result<SurvivingKeys> FindSurvivingKeys(const bbolt::Database& database, const Remains& remains,
                                         const Env& env) {
   KeyCollector collector(remains);
   const auto visit = [&](const bbolt::Node& leaf, bbolt::PageId page) {
-    collector.AddLeaf(leaf, page);
+    collector.AddLeaf(FindKeyLeaf(leaf), page);
   };
   WARDEN_RETURN_IF_ERROR(
       bbolt::ScanLeaves(database, visit, env.stop, env.progress.Measure("collecting keys")));

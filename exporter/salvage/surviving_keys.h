@@ -30,6 +30,10 @@ struct SurvivingKeys {
   std::uint64_t missing_revisions = 0;  // since the last known compaction
 };
 
+// A key bucket of up to a quarter of a page is stored inside the root bucket's leaf. Returns that
+// node if `leaf` has it, and otherwise `leaf`.
+bbolt::Node FindKeyLeaf(const bbolt::Node& leaf);
+
 // Fails as ReadableFile, or with kCancelled.
 Result<SurvivingKeys> FindSurvivingKeys(const bbolt::Database& database, const Remains& remains,
                                         const Env& env);

@@ -200,6 +200,16 @@ TEST_F(PartialTest, FindsTheTreeWithoutMetaPages) {
   EXPECT_EQ(report.missing_revisions, 0U);
 }
 
+TEST_F(PartialTest, FindsTheKeysOfATinyDatabaseInItsRootPage) {
+  buckets_["key"].is_inline = true;
+  BoltFile file(buckets_);
+  ZeroPage(file, 0);
+  ZeroPage(file, 1);
+  const PartialReport report = *Rebuild(file);
+  EXPECT_EQ(ReadOutput(), (Values{{"/a/x", "four"}}));
+  EXPECT_EQ(report.unlinked_keys, 0U);
+}
+
 TEST_F(PartialTest, UsesFreePagesOnlyWhereTheTreeIsDamaged) {
   buckets_["key"].values.clear();
   Put(2, "/registry/secrets/shop/first", "kept");
