@@ -90,6 +90,23 @@ void AddForceNewCluster(Files& files, const machine::InstalledEtcd& etcd,
   verdict.findings.insert(verdict.findings.begin(), std::move(finding));
 }
 
+// Without the setting, nothing tells a forced cluster from one that was scaled down on purpose.
+void NoteFormerPeers(const machine::InstalledEtcd& etcd, const diagnosis::MemberVerdict& member,
+                     diagnosis::Verdict& verdict) {
+  if (etcd.is_hint || !member.listed || etcd.settings.IsOn("force-new-cluster")) return;
+  const std::vector<std::string> missing = ListNonMembers(etcd, verdict);
+  if (missing.empty()) return;
+  const std::string found =
+      fmt::format("{} is the only member, but its --initial-cluster also lists {}", member.Label(),
+                  Join(missing, ", "));
+  verdict.findings.push_back(
+      {.severity = Severity::kNote,
+       .subject = "members",
+       .found = found,
+       .advice = {"unless they were removed on purpose, check those hosts for newer data with ",
+                  {"recover", {"--dry-run"}}}});
+}
+
 // Members that do not respond are left to ExplainDownMembers, which also reads their logs.
 void AddRestartProblems(Files& files, const std::vector<machine::InstalledEtcd>& installed,
                         diagnosis::Verdict& verdict) {
@@ -145,10 +162,14 @@ void AddHostProblems(Files& files, WallTime now, diagnosis::Verdict& verdict) {
     const auto loop = machine::FindRestartLoop(files, etcd, now);
     if (loop && (loop->was_ready || !member->works()))
       AddHostProblem(loop->error, "is in a restart loop", *member, verdict.findings);
-    if (verdict.members.size() != 1 || !member->status) continue;
-    const Status second =
-        machine::CheckForSecondCluster(etcd, member->status->cluster_id, {.files = files});
-    if (second.ok()) continue;
+    if (verdict.members.size() != 1) continue;
+    Status second;
+    if (member->status)
+      second = machine::CheckForSecondCluster(etcd, member->status->cluster_id, {.files = files});
+    if (second.ok()) {
+      NoteFormerPeers(etcd, *member, verdict);
+      continue;
+    }
     AddHostProblem(second, "is in a split brain", *member, verdict.findings);
     verdict.findings.front().cause = Cause::kSplitView;
   }

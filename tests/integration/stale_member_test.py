@@ -64,6 +64,7 @@ class StaleMember(RepairTest):
         commands = {
             ("member", "remove", self.stale.name): 1,
             ("member", "replace", self.stale.name, "--yes"): 1,
+            ("status",): 1,
             ("doctor",): 1,
             ("recover", "--yes"): 1,
         }

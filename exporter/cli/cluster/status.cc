@@ -26,6 +26,8 @@
 #include "exporter/doctor/data_disk.h"
 #include "exporter/doctor/down_members.h"
 #include "exporter/doctor/host_problems.h"
+#include "exporter/doctor/members.h"
+#include "exporter/etcd/membership.h"
 #include "exporter/etcd/survey.h"
 #include "exporter/health/assess.h"
 #include "exporter/health/checkup.h"
@@ -414,6 +416,20 @@ void SuggestLeader(diagnosis::Verdict& verdict, const CommandPrinter& printer) {
       {.severity = Severity::kNotChecked, .subject = "members", .found = ways.Format(printer)});
 }
 
+// A member that Raft does not know looks like any unreachable one, but must not be removed.
+void AddStaleMembers(const etcd::ClusterView& view, const etcd::ClusterOptions& options,
+                     const Env& env, diagnosis::Verdict& verdict) {
+  if (verdict.IsHealthy()) return;
+  const upkeep::Look look{.view = view,
+                          .members = etcd::AgreedMembers(view).value_or(etcd::MemberList())};
+  const auto cluster = etcd::MakeCluster(options, env.clock);
+  for (Finding& each : doctor::CheckStaleMembers(look, *cluster, env)) {
+    // That it could not be checked would only distract from an ordinary outage.
+    if (each.severity == Severity::kWarning)
+      verdict.findings.insert(verdict.findings.begin(), std::move(each));
+  }
+}
+
 int RunStatus(Console& console, const StatusFlags& flags) {
   // The chart's pod disappears with etcd's data, so only its backups on the node show the loss.
   const setup::TargetScope scope{.containers = setup::ContainerUse::kAskDaemon,
@@ -460,6 +476,7 @@ int RunStatus(Console& console, const StatusFlags& flags) {
         doctor::ExplainDownMembers(doctor::FindDownEtcds(MachineFiles(), verdict), verdict);
     doctor::AddHostProblems(MachineFiles(), clock.Now(), verdict);
     doctor::AddFullDisks(MachineFiles(), verdict);
+    AddStaleMembers(view, target.options, {.clock = clock, .stop = stop}, verdict);
     SuggestLeader(verdict, console.printer);
     const Findings credentials =
         doctor::CheckCredentialCopies(MachineFiles(), target.cluster.tls, use, clock.Now());

@@ -103,7 +103,10 @@ TEST(HostProblems, ForceNewClusterFailsOnceListedHostsAreNotMembers) {
   EXPECT_TRUE(alone.IsHealthy());
   EXPECT_EQ(WorstOf(alone.findings), Severity::kWarning);
 
-  EXPECT_TRUE(check("--force-new-cluster=false", both).findings.empty());
+  EXPECT_TRUE(check("--force-new-cluster=false", "a=http://a:2380").findings.empty());
+  const diagnosis::Verdict cleaned = check("", both);
+  EXPECT_TRUE(cleaned.IsHealthy());
+  EXPECT_TRUE(testing::HasParts(cleaned.findings.at(0).found, {"only member", "also lists b"}));
 }
 
 }  // namespace
