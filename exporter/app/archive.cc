@@ -5,7 +5,6 @@
 namespace warden::app {
 namespace {
 
-constexpr const char* kArchiveNeed = "the archive";
 // Less than the time after which the archive repeats a request.
 constexpr Seconds kSlowBaseBackup{15};
 
@@ -28,7 +27,7 @@ bool IsBackupUnderWay(const backup::Worker& worker) {
 
 Status AskForBackup(backup::Worker& worker, const std::string& backup_class, WallTime now) {
   for (const backup::Job& job : worker.History()) {
-    if (job.trigger.needed_by != kArchiveNeed) continue;
+    if (job.trigger.needed_by != backup::kArchiveNeed) continue;
     // A crash loop would otherwise queue another job at each start.
     if (job.state == backup::JobState::kQueued) return {};
     // A large database would otherwise be backed up twice. The running backup may predate the
@@ -38,7 +37,7 @@ Status AskForBackup(backup::Worker& worker, const std::string& backup_class, Wal
     }
   }
   WARDEN_ASSIGN_OR_RETURN(const std::string job,
-                          worker.Reserve({.trigger = {.needed_by = kArchiveNeed},
+                          worker.Reserve({.trigger = {.needed_by = backup::kArchiveNeed},
                                           .order = {.backup_class = backup_class}}));
   return worker.Confirm(job);
 }

@@ -36,14 +36,14 @@ Nanoseconds Engine::Maintain(const Settings& settings, const std::vector<Job>& h
   const Status reclaimed =
       compressed.code() == Code::kAborted ? compressed : housekeeper.OffloadForHeadroom();
   if (!is_awaited_()) housekeeper.LendRoomToArchive();
-  if (reclaimed.code() == Code::kAborted) return kResumeAfter;
+  if (reclaimed.code() == Code::kAborted || stop.stop_requested()) return kResumeAfter;
   has_new_backup_ = false;
   needs_compression_ = false;
 
   Status failure = reclaimed;
   if (failure.ok()) failure = compressed;
   if (failure.ok()) failure = released;
-  if (!failure.ok() && !stop.stop_requested() && failure.message() != last_failure_) {
+  if (!failure.ok() && failure.message() != last_failure_) {
     context_.env.log.Log(LogLevel::kWarn, "cannot reduce the disk use of the backups",
                          {{"etcd_cluster", cluster_name_}, {"error", failure}});
   }

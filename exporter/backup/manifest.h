@@ -25,6 +25,8 @@ inline std::string_view TriggerName(TriggerKind kind) {
   return kTriggerNames.at(static_cast<std::size_t>(kind));
 }
 
+inline constexpr const char* kArchiveNeed = "the archive";
+
 // Why a backup was taken.
 struct Trigger {
   TriggerKind kind = TriggerKind::kManual;
@@ -35,7 +37,7 @@ struct Trigger {
   std::string schedule;   // its name
   std::string tick;       // RFC 3339: the time that the schedule meant
   std::string by;  // over HTTP: "user alice" on the status page, "api" with the token; or empty
-  std::string needed_by = {};  // the part of the daemon that has asked: "the archive"
+  std::string needed_by = {};  // the part of the daemon that has asked, such as kArchiveNeed
   std::string incident = {};   // of an alert, with `keep_incidents`: see alert_incidents.h
 
   // Whether an alert or another HTTP request asked for the backup.

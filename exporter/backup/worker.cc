@@ -135,7 +135,7 @@ Status Worker::Confirm(const std::string& job_id) {
     CountAttempt(context_.instruments, cluster_name_, job->trigger.kind);
     CountFailure(context_.instruments, cluster_name_, snapshot::FailureStage::kWrite);
   }
-  thread_.Wake();
+  WakeForJob();
   return confirmed;
 }
 
@@ -147,8 +147,23 @@ Nanoseconds Worker::RunNextJob(const std::stop_token& stop) {
     queue_.ForgetOldJobs();
     if (queue_.HasUrgent() || stop.stop_requested()) return {};
   }
-  const Nanoseconds pause = engine_.Maintain(settings(), queue_.History(), stop);
+  std::stop_source maintenance;
+  const std::stop_callback forward(stop, [&] { maintenance.request_stop(); });
+  {
+    MutexLock lock(mutex_);
+    maintenance_ = maintenance;
+  }
+  const Nanoseconds pause = engine_.Maintain(settings(), queue_.History(), maintenance.get_token());
   return job ? Nanoseconds(0) : pause;
+}
+
+// Compressing or reading back one large backup can take minutes, so an urgent job interrupts it.
+void Worker::WakeForJob() {
+  if (queue_.HasUrgent()) {
+    MutexLock lock(mutex_);
+    maintenance_.request_stop();
+  }
+  thread_.Wake();
 }
 
 void Worker::LogDamageOnce() {
@@ -275,7 +290,7 @@ void Worker::CollectRequests() {
     const Status queued = queue_.Enqueue(job.id, {.trigger = job.trigger, .order = job.order});
     // One that finds no place stays and is looked at again.
     if (!queued.ok()) return Complain("cannot queue a CLI backup request", queued);
-    thread_.Wake();
+    WakeForJob();
     names.erase(job.id + ".json");
     if (const Status removed = requests_.Remove(job.id); !removed.ok()) {
       Complain("cannot remove a queued request's file", removed);

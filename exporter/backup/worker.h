@@ -64,6 +64,7 @@ class Worker {
   Worker(std::string cluster_name, Catalogue catalogue, JobStore jobs, JobStore requests,
          Settings settings, const WorkerContext& context);
   Nanoseconds RunNextJob(const std::stop_token& stop);
+  void WakeForJob() WARDEN_EXCLUDES(mutex_);
   Nanoseconds RunIntake();
   void LogDamageOnce();
   void NoteMarked(const Status& marked);
@@ -99,6 +100,7 @@ class Worker {
   mutable Mutex mutex_;
   Settings settings_ WARDEN_GUARDED_BY(mutex_);
   ScheduleStates schedules_ WARDEN_GUARDED_BY(mutex_);
+  std::stop_source maintenance_ WARDEN_GUARDED_BY(mutex_);  // interrupts Engine::Maintain
   Background thread_;
   Background intake_;
 };

@@ -87,7 +87,7 @@ std::string KeepFirstRows(const Console& console, Table& table, const std::strin
 std::string FormatBackupLegend(const Console& console, const BackupListing& listing,
                                std::size_t rows) {
   const auto is_for_archive = [](const backup::Manifest& each) {
-    return each.trigger.needed_by == "the archive";
+    return each.trigger.needed_by == backup::kArchiveNeed;
   };
   std::string text;
   if (std::ranges::any_of(std::span(listing.backups).first(rows), is_for_archive))

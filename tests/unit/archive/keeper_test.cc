@@ -252,6 +252,15 @@ TEST_F(FirstBaseTest, ThePendingBackupBecomesTheBase) {
       HasArchiveHold(backup::Brief::Of(*backup::ReadManifest(files_, catalogue_, base.id))));
 }
 
+TEST_F(FirstBaseTest, BackupsFromBeforeTheArchiveDoNotEndTheWait) {
+  testing::History earlier(1);
+  earlier.Play(3);
+  AddBackup(earlier, clock_.Now() - Seconds(600));
+  keeper_.Wake();
+  keeper_.Run({});
+  EXPECT_EQ(requests_, 0);
+}
+
 TEST_F(FirstBaseTest, ABaseIsRequestedAsSoonAsTheJobEndsWithoutOne) {
   EXPECT_LT(keeper_.Run({}), Seconds(1));
   EXPECT_EQ(requests_, 0);

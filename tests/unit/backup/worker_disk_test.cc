@@ -123,6 +123,47 @@ TEST_F(DiskBudgetTest, QuarantinedSnapshotsAreCompressedAlthoughTheirJobsFail) {
             LocalForm::kCompressed);
 }
 
+TEST_F(DiskBudgetTest, AnAlertInterruptsACompressionWhichIsRepeatedLater) {
+  struct WatchedFiles final : FaultyFiles {
+    using FaultyFiles::FaultyFiles;
+    Result<std::unique_ptr<WritableFile>> Create(const Path& path) override {
+      on_create(path.filename());
+      return FaultyFiles::Create(path);
+    }
+    std::function<void(const std::string&)> on_create;
+  } files(disk_);
+  Start();
+  const std::string old = Schedule();
+  worker_.reset();
+
+  std::atomic<int> attempts = 0;
+  files.on_create = [&](const std::string& name) {
+    if (name.starts_with(old + ".db.zst") && ++attempts == 1) Request();
+  };
+  settings_.config.disk.compress = true;
+  worker_ = *Worker::Open("prod", kDirectory, settings_, {{files, clock_, log_}, instruments_});
+  worker_->Start({});
+  Schedule();
+  testing::WaitWhile([&] {
+    const auto backup = ReadBackup(disk_, kDirectory, old);
+    return !backup.ok() || backup->local.form != LocalForm::kCompressed;
+  });
+  EXPECT_EQ(std::ranges::count(worker_->History(), JobState::kSucceeded, &Job::state), 3);
+  worker_.reset();
+  EXPECT_EQ(attempts, 2);
+}
+
+TEST_F(DiskBudgetTest, TheArchiveNeedsNoBackupOfItsOwnIfOneStartedAfterItsRequest) {
+  Start();
+  const std::string waiting = Reserve({.needed_by = kArchiveNeed});
+  const std::string scheduled = Schedule();
+  ASSERT_TRUE(worker_->Confirm(waiting).ok());
+  const Job served = Await(waiting);
+  EXPECT_EQ(served.state, JobState::kSkipped);
+  EXPECT_EQ(served.backup_ids.at(0), scheduled);
+  EXPECT_EQ(RunJobOf({.needed_by = kArchiveNeed}).state, JobState::kSucceeded);
+}
+
 TEST_F(DiskBudgetTest, AWipeThatIsNotOnRecordYetLetsNothingExpire) {
   Start();
   for (int i = 0; i < 4; ++i) Schedule();

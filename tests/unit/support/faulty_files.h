@@ -16,7 +16,7 @@
 namespace warden::testing {
 
 // Thread-safe. A refused operation does nothing, but for a write, which leaves half of its bytes.
-class FaultyFiles final : public FakeFiles {
+class FaultyFiles : public FakeFiles {
  public:
   // Returns true for an operation that fails. All other operations wait while the judge runs, so
   // the judge must not wait for a thread that uses these files.
