@@ -306,7 +306,8 @@ class History(ArchiveTest):
         with subprocess.Popen(live, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as top:
             while top.poll() is None:
                 self.write("put", "/busy/key", "x")
-            self.assertEqual("/busy/", json.loads(top.communicate()[0])["top"][0]["name"])
+            output, _ = top.communicate(timeout=600)
+            self.assertEqual("/busy/", json.loads(output)["top"][0]["name"])
 
 
 def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:

@@ -142,7 +142,7 @@ class ReplaceTest(VersionTest):
                 wait_until(lambda: is_due() or run.poll() is not None, 90, "a step", interval=0.002)
             finally:
                 run.kill()
-            output, _ = run.communicate()
+            output, _ = run.communicate(timeout=600)
         self.assertTrue(is_due(), output)
 
 

@@ -189,7 +189,7 @@ class RestoreCheck(RestoreTest):
             assert checking.stderr
             self.assertTrue(any("members: 2 of 3" in x for x in checking.stderr))
             late.start()
-            output, _ = checking.communicate()
+            output, _ = checking.communicate(timeout=600)
         self.assert_results({check["name"]: check for check in json.loads(output)})
         self.assertEqual(0, checking.returncode)
 

@@ -363,7 +363,7 @@ class Interrupted(MisuseTest):
             finally:
                 first.send_signal(signal.SIGCONT)
             first.stdout.read()
-            self.assertEqual(0, first.wait())
+            self.assertEqual(0, first.wait(600))
         self.assertEqual(["done"], [each["state"] for each in self.journals()])
 
     def test_ended_by_a_signal(self) -> None:

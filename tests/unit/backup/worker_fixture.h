@@ -69,18 +69,17 @@ class WorkerTest : public ::testing::Test {
   }
   // The job once it has ended. The worker stores what it shows, so this waits for both.
   Job Await(const std::string& id) {
-    while (true) {
-      const std::optional<Job> job = worker_->Find(id);
-      if (!job) {
-        ADD_FAILURE() << "no job " << id;
-        return {};
-      }
+    std::optional<Job> job;
+    testing::WaitWhile([&] {
+      job = worker_->Find(id);
+      if (!job) return false;
       const auto text = disk_.ReadAll(kJobs / (id + ".json"), 1 << 16);
       const bool stored =
           text.ok() && ParseRecord<Job>(*text).ok() && ParseRecord<Job>(*text)->state == job->state;
-      if (job->ended() && stored) return *job;
-      std::this_thread::yield();
-    }
+      return !job->ended() || !stored;
+    });
+    EXPECT_TRUE(job) << "no job " << id;
+    return job.value_or(Job());
   }
   // Waits until the intake thread has begun `looks` more rounds, and ends any FailWhere.
   // A job can end before the round that queued it has stored the tick or removed the request.

@@ -12,6 +12,7 @@
 #include "tests/unit/etcd/refusals.h"
 #include "tests/unit/support/temp_dir.h"
 #include "tests/unit/support/tries.h"
+#include "tests/unit/support/wait.h"
 
 namespace warden::etcd {
 namespace {
@@ -303,7 +304,7 @@ TEST_F(Authentication, IsCancelledWithTheObservation) {
   std::stop_source stop;
   const auto cluster = MakeCluster(Options("secret"), TestClock());
   const auto observation = cluster->Observe(Within(kPlenty, stop.get_token()));
-  while (Count(Rpc::kAuthenticate) == 0) std::this_thread::sleep_for(Milliseconds(5));
+  testing::WaitWhile([&] { return Count(Rpc::kAuthenticate) == 0; });
   stop.request_stop();
   for (const EndpointView& endpoint : observation->Wait().endpoints) {
     EXPECT_FALSE(endpoint.status.ok());
