@@ -71,8 +71,9 @@ void ExplainRefusal(const TokenCache& tokens, const std::string& why, RpcError& 
     refusal.message += " (" + why + ")";
     return;
   }
+  // kUnauthenticated would stand for an expired token, after which commands keep waiting.
   refusal = {.reason = Reason::kUnauthenticated,
-             .code = Code::kUnauthenticated,
+             .code = Code::kInvalidArgument,
              .message = "etcd rejected the user name or password (" + rejection.cause() + ")",
              .remedy = "correct them in the `auth` section of the configuration, or in --user"};
 }
