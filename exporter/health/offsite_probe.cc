@@ -8,8 +8,10 @@
 #include "exporter/base/background.h"
 #include "exporter/base/record_store.h"
 #include "exporter/base/text.h"
+#include "exporter/offsite/abilities.h"
 #include "exporter/offsite/local_remote.h"
 #include "exporter/offsite/mounted.h"
+#include "exporter/offsite/rclone_errors.h"
 #include "exporter/offsite/store.h"
 #include "exporter/recovery_point/resolve.h"
 
@@ -76,6 +78,7 @@ void OffsiteProbe::ListFields(RecordFields& fields) {
   fields("timelines", timelines);
   fields("own", is_own);
   fields("refusal", refusal, Presence::kOptional);
+  fields("unreadable", is_unreadable, Presence::kAdded);
   fields("mount_points", mount_points, Presence::kOptional);
 }
 
@@ -98,8 +101,10 @@ Result<OffsiteProbe> ProbeOffsite(config::ClusterConfig cluster,
 
   const Result<recovery_point::Latest> latest = ResolveInTime(cluster, destination.name, env);
   const Code code = latest.status().code();
-  if (!latest.ok() && code != Code::kDataLoss && code != Code::kFailedPrecondition)
-    return latest.error();
+  const bool is_refused = code == Code::kDataLoss || code == Code::kFailedPrecondition;
+  probe.is_unreadable = latest.status().Is(offsite::kRemoteAccessDenied) &&
+                        !offsite::AbilitiesOf(destination).must_read;
+  if (!latest.ok() && !is_refused && !probe.is_unreadable) return latest.error();
   probe.refusal = ToSingleLine((latest.ok() ? latest->doubt : latest.error()).cause());
   if (latest.ok() && latest->candidates.empty()) probe.refusal = "there is no usable backup";
   if (latest.ok() && !latest->candidates.empty()) {
@@ -123,7 +128,7 @@ bool IsOffsiteProbeDue(const config::BackupConfig& backup,
                        const config::DestinationConfig& destination, const Env& env) {
   const offsite::DestinationStore store(env.files, backup.directory, destination.name);
   if (const std::optional<OffsiteProbe> probe = LoadOffsiteProbe(env.files, backup, destination)) {
-    const auto interval = probe->passed() ? kProbeInterval : kFailedProbeInterval;
+    const auto interval = probe->failed() ? kFailedProbeInterval : kProbeInterval;
     const bool is_recent = std::chrono::abs(env.clock.Now() - probe->probed) < interval;
     if (is_recent && probe->newest_copy == FindNewestCopyId(store)) return false;
   }

@@ -27,6 +27,7 @@ struct OffsiteProbe {
   std::vector<Timeline> timelines = {};  // those that `latest` could mean, newest first
   bool is_own = false;                   // the newest of them is the one that this host backs up
   std::string refusal = {};              // why a recovery would stop; empty if it would not
+  bool is_unreadable = false;  // the credentials of a `put_only` destination can only list it
   // The mount points of the local directories behind the remote.
   std::vector<std::string> mount_points = {};
   // The latest state that the listed files can restore. It is not stored, because it grows with
@@ -34,6 +35,7 @@ struct OffsiteProbe {
   std::optional<WallTime> restorable_until = {};
 
   bool passed() const { return refusal.empty() && is_own; }
+  bool failed() const { return !passed() && !is_unreadable; }
   void ListFields(RecordFields& fields);
 };
 

@@ -153,6 +153,8 @@ std::vector<Change> ListUnknowns() {
       {"destination on this host", kOffsite, kNotChecked,
        [](auto& it) { it.protection.local_destinations = {"s3"}; }},
       {"no probe", kOffsite, kNotChecked, [](auto& it) { it.protection.probes.clear(); }},
+      {"credentials that can only list", kOffsite, kNotChecked,
+       [](auto& it) { it.protection.probes["s3"] = {.probed = kNow, .is_unreadable = true}; }},
       {"old probe", kOffsite, kNotChecked,
        [](auto& it) { it.protection.probes["s3"].probed = kNow - hours(30); }},
       {"the only key is on the host", kKey, kNotChecked,
