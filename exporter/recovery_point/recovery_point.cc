@@ -311,7 +311,12 @@ Status ResolveAndLocate(Request request, const Locator& locate, const Env& env, 
     // Without the archive, the times of the backups can still resolve a time within a backup.
     const bool may_be_within = request.timeline && request.source != kLatest &&
                                request.target.by_time() && located.code() == Code::kNotFound;
-    if (located.code() == Code::kCancelled || (!resolution.local && !may_be_within)) return located;
+    if (located.code() == Code::kCancelled) return located;
+    if (!resolution.local && !may_be_within) {
+      // If nothing was found, the error names the destinations that could not be searched.
+      if (located.code() != Code::kNotFound) NoteRisks(resolution.remarks, env.progress);
+      return located;
+    }
     if (resolution.local) {
       found.doubt =
           located
