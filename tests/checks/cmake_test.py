@@ -36,7 +36,8 @@ class PlainCMake(unittest.TestCase):
         return re.findall(r"Test +#\d+: (\S+)", listed.decode())
 
     def assert_the_release_gate_has_each_test_once(self, names: list[str]) -> None:
-        selected = ["sabotage_smoke", "timelines_smoke"]  # the gate runs those labs themselves
+        # The gate runs these labs itself.
+        selected = ["sabotage_smoke", "simulation.all_seeds", "timelines_smoke"]
         for command in (each for part in list_parts(1) for each in part.commands):
             if arguments := command.partition(" -- ")[2]:
                 found = self.select(*shlex.split(arguments))

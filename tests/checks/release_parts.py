@@ -1,6 +1,6 @@
 """The parts of `tests/run release`: what each one runs, needs and depends on."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 ARTEFACTS = "build/release/artefacts"
 STATIC = "build/release/static/etcd-warden"
@@ -17,6 +17,10 @@ class Part:
     needs: tuple[str, ...] = ()  # keys of REQUIREMENTS in tests/checks/release
     uses_artefacts: bool = True
     incomplete: str = ""  # what exit code 3 means; if empty, it is a failure
+    lane: str = ""  # the parts of a lane run in order; without one, a part runs alone
+
+    def may_overlap(self, other: "Part") -> bool:
+        return bool(self.lane and other.lane) and self.lane != other.lane
 
 
 BUILD = Part(
@@ -54,6 +58,11 @@ OWN_PARTS = (
     r"^((campaign|deploy|incidents|integration|simulation)\.|misconfigurations_|upgrades$"
     r"|(sabotage|timelines)_smoke$)"
 )
+# These tests assert latency, or that etcd is not slow.
+TIMED_TESTS = r"^(campaign\.(disasters|installers|seeds)|integration\.alerts)$"
+# Everything but integration.alerts. `--rotate` already uses ctest's only -E.
+UNTIMED_INTEGRATION = r"^integration\.([^a]|a[^l]|alertmanager)"
+TOOLS = ("root", "go", "npm", "micromamba")
 
 
 def _long(*labs: str) -> tuple[str, ...]:
@@ -61,17 +70,45 @@ def _long(*labs: str) -> tuple[str, ...]:
 
 
 def _ctest(name: str, subject: str, *commands: str, files: tuple[str, ...]) -> Part:
-    return Part(name, subject, commands, files + CTEST_FILES, ("root", "go", "npm", "micromamba"))
+    return Part(name, subject, commands, files + CTEST_FILES, TOOLS)
 
 
-def _list_tier_parts(seed: int) -> list[Part]:
-    """Together, these run every test that ctest knows."""
+def _lab(name: str, subject: str, *commands: str, uses: tuple[str, ...]) -> Part:
+    return Part(name, subject, commands, _long(*uses), ("root", "go"))
+
+
+def _in_lane(lane: str, *parts: Part) -> list[Part]:
+    return [replace(part, lane=lane) for part in parts]
+
+
+def _provide() -> Part:
+    """Installs everything in advance, because the lanes would compete for apt's lock."""
+    labs = ("kubernetes", "operator", "statefulset", "containers")
+    return _ctest(
+        "test-build",
+        "the unit tests, the development binary and the test servers",
+        f"{FULL} --packaging --build-only",
+        *(f"WARDEN_BINARY={STATIC} tests/run {lab} --build-only" for lab in labs),
+        "command -v htpasswd || apt-get install --yes --no-install-recommends apache2-utils",
+        files=(),
+    )
+
+
+def _list_build_directory_parts(seed: int) -> list[Part]:
+    """These configure or run build/dev, so they cannot overlap each other."""
     return [
         _ctest(
-            "test-build",
-            "the unit tests, the development binary and the test servers",
-            f"{FULL} --packaging --build-only",
-            files=(),
+            "integration",
+            "real etcd, Prometheus and Alertmanager; one etcd version for most subjects",
+            f"{FULL} --rotate {seed} -- -R '{UNTIMED_INTEGRATION}'",
+            files=(r"tests/integration/(\w+_test\.py|golden/)", *_long("sabotage")),
+        ),
+        _ctest(
+            "packages",
+            "the Debian package under systemd, the images and the chart",
+            rf"{FULL} --packaging -- -R '^deploy\.'",
+            f"WARDEN_BINARY={STATIC} tests/deploy/artefacts_test.py",
+            files=(r"tests/deploy/\w+_test\.py",),
         ),
         _ctest(
             "tiers",
@@ -85,29 +122,10 @@ def _list_tier_parts(seed: int) -> list[Part]:
             ),
         ),
         _ctest(
-            "integration",
-            "real etcd, Prometheus and Alertmanager; one etcd version for most subjects",
-            rf"{FULL} --rotate {seed} -- -R '^integration\.'",
-            files=(r"tests/integration/(\w+_test\.py|golden/)", *_long("sabotage")),
-        ),
-        _ctest(
-            "packages",
-            "the Debian package under systemd, the images and the chart",
-            rf"{FULL} --packaging -- -R '^deploy\.'",
-            f"WARDEN_BINARY={STATIC} tests/deploy/artefacts_test.py",
-            files=(r"tests/deploy/\w+_test\.py",),
-        ),
-        _ctest(
             "campaign",
             "the campaign's fixed scenarios",
-            rf"{FULL} -- -R '^campaign\.'",
+            rf"{FULL} -- -R '^campaign\.' -E '{TIMED_TESTS}'",
             files=_long("campaign"),
-        ),
-        _ctest(
-            "incidents",
-            "the table of incidents with one etcd version",
-            rf"{FULL} --rotate {seed} -- -R '^incidents\.'",
-            files=_long("incidents", "campaign"),
         ),
         _ctest(
             "misconfigurations",
@@ -121,50 +139,14 @@ def _list_tier_parts(seed: int) -> list[Part]:
             f"{FULL} -- -R '^upgrades$'",
             files=_long("upgrades", "misconfigurations"),
         ),
-        _ctest(
-            "simulation",
-            "fresh simulated years of the disk policy",
-            rf"WARDEN_SEED={seed} {FULL} -- -R '^simulation\.'",
-            files=_long("simulation", "retention"),
-        ),
-    ]
-
-
-def _list_fault_parts(seed: int) -> list[Part]:
-    def lab(name: str, subject: str, *commands: str, uses: tuple[str, ...]) -> Part:
-        return Part(name, subject, commands, _long(*uses), ("root", "go"))
-
-    def repeat_seed(count: int) -> str:
-        return " ".join(f"--seed {each}" for each in range(seed, seed + count))
-
-    return [
-        lab(
-            "campaign-seeds",
-            "fresh seeds of the campaign and of its disasters",
-            f"tests/run campaign --binary {STATIC} --jobs 3 {repeat_seed(6)}",
-            f"tests/run campaign --binary {STATIC} --jobs 3 --recover {repeat_seed(3)}",
-            uses=("campaign",),
-        ),
-        lab(
-            "incident-seeds",
-            "one fresh fault of each of the 16 kinds, judged by its notifications",
-            f"tests/run incidents --binary {STATIC} --seeds {seed}-{seed + 15}",
-            uses=("incidents", "campaign"),
-        ),
-        lab(
-            "maintenance",
-            "every routine operation in real time",
-            f"tests/run maintenance --binary {STATIC}",
-            uses=("maintenance",),
-        ),
         # These two labs skip days with a preloaded library, which a static binary cannot load.
-        lab(
+        _lab(
             "sabotage",
             "every sabotage, with the development binary",
             "tests/run sabotage",
             uses=("sabotage",),
         ),
-        lab(
+        _lab(
             "timelines",
             "fresh stories, with the development binary",
             f"tests/run timelines --seed {seed} --count 12",
@@ -174,39 +156,81 @@ def _list_fault_parts(seed: int) -> list[Part]:
 
 
 def _list_platform_parts(seed: int) -> list[Part]:
-    def lab(name: str, subject: str, run: str, settings: str = "", setup: str = "") -> Part:
-        command = f"{settings} WARDEN_BINARY={STATIC} tests/run {run}".strip()
+    def lab(name: str, subject: str, *runs: str) -> Part:
+        commands = [f"WARDEN_BINARY={STATIC} {run}" for run in runs]
+        # The nodes' disks take up to 6 GB, and are only of interest after a failure.
+        commands.append(
+            "rm -rf --one-file-system build/{containers,docker,statefulset}"
+            " build/kubernetes/{single-node,state,total-loss}"
+        )
         files = ("tests/deploy/(kubernetes|workloads)/",)  # they import each other
-        needs = ("root", "go", "npm", "micromamba", "cgroups")
-        return Part(name, subject, (setup, command) if setup else (command,), files, needs)
+        return Part(name, subject, tuple(commands), files, (*TOOLS, "cgroups"))
 
-    engine = ("docker", "podman")[seed % 2]
     sample = f"--sample 2 --seed {seed}"
+    disasters = (
+        ("`recover` on three kubeadm nodes", "tests/run kubernetes --only-recover"),
+        (
+            "a kubeadm node with a destroyed database, and a deleted namespace",
+            "tests/run single-node",
+            "WARDEN_ROUNDS=3 tests/run objects",
+        ),
+        (
+            "ten fresh accidents, and churn that must raise no alert",
+            f"WARDEN_SEEDS={seed}-{seed + 9} tests/run accidents",
+        ),
+    )
+    workloads = (
+        ("two disasters of each StatefulSet", f"tests/run statefulset {sample}"),
+        (
+            "two disasters of each layout under Docker, and a single container",
+            f"tests/run containers --engine docker {sample}",
+            "tests/run docker",
+        ),
+        (
+            "two disasters of each layout under Podman",
+            f"tests/run containers --engine podman {sample}",
+        ),
+    )
     return [
         lab(
             "kubernetes",
             "installation, restore and replacement on three kubeadm nodes",
-            "kubernetes",
-            setup="command -v htpasswd || apt-get install --yes --no-install-recommends"
-            " apache2-utils",
+            "tests/run kubernetes",
         ),
-        lab("kubernetes-recover", "`recover` on three kubeadm nodes", "kubernetes --only-recover"),
-        lab("single-node", "a kubeadm node with a destroyed database", "single-node"),
-        lab("total-loss", "kubeadm control planes rebuilt from a bucket", "total-loss"),
-        lab("operator", "the chart under a real Prometheus Operator", "operator"),
-        lab("statefulset", "two disasters of each StatefulSet", f"statefulset {sample}"),
-        lab(
-            "containers",
-            f"two disasters of each layout under {engine}",
-            f"containers --engine {engine} {sample}",
+        lab("total-loss", "kubeadm control planes rebuilt from a bucket", "tests/run total-loss"),
+        lab("operator", "the chart under a real Prometheus Operator", "tests/run operator"),
+        lab("kubernetes-disasters", *disasters[seed % len(disasters)]),
+        lab("workloads", *workloads[seed % len(workloads)]),
+    ]
+
+
+def _list_timed_parts(seed: int) -> list[Part]:
+    seeds = " ".join(f"--seed {each}" for each in range(seed, seed + 3))
+    return [
+        _ctest(
+            "timed-tests",
+            "the tests that assert latency: the campaign's seeds and disasters, and real alerts",
+            f"{FULL} --rotate {seed} -- -R '{TIMED_TESTS}'",
+            files=(r"tests/integration/alerts_test\.py", *_long("campaign")),
         ),
-        lab("docker", "users and volumes of a single container", "docker"),
-        lab("objects", "a namespace deleted and restored", "objects", "WARDEN_ROUNDS=3"),
-        lab(
-            "accidents",
-            "ten fresh accidents, and churn that must raise no alert",
-            "accidents",
-            f"WARDEN_SEEDS={seed}-{seed + 9}",
+        _lab(
+            "campaign-seeds",
+            "fresh seeds of the campaign and of its disasters",
+            f"tests/run campaign --binary {STATIC} --jobs 3 {seeds}",
+            f"tests/run campaign --binary {STATIC} --jobs 3 --recover {seeds}",
+            uses=("campaign",),
+        ),
+        _ctest(
+            "incidents",
+            "the table of incidents with one etcd version",
+            rf"{FULL} --rotate {seed} -- -R '^incidents\.'",
+            files=_long("incidents", "campaign"),
+        ),
+        _lab(
+            "incident-seeds",
+            "one fresh fault of each of the 16 kinds, judged by its notifications",
+            f"tests/run incidents --binary {STATIC} --seeds {seed}-{seed + 15}",
+            uses=("incidents", "campaign"),
         ),
     ]
 
@@ -220,5 +244,24 @@ def list_parts(seed: int) -> list[Part]:
         ("root",),
         incomplete="the packages of a system could not be fetched; the other systems have passed",
     )
-    labs = _list_tier_parts(seed) + _list_fault_parts(seed) + _list_platform_parts(seed)
-    return [BUILD, systems, *labs]
+    maintenance = _lab(
+        "maintenance",
+        "every routine operation in real time",
+        f"tests/run maintenance --binary {STATIC}",
+        uses=("maintenance",),
+    )
+    simulation = _ctest(
+        "simulation",
+        "fresh simulated years of the disk policy",
+        f"WARDEN_SEED={seed} WARDEN_YEARS=40 WARDEN_REPLICA_YEARS=4"
+        " build/dev/tests/simulation_test",
+        files=_long("simulation", "retention"),
+    )
+    return [
+        BUILD,
+        _provide(),
+        *_in_lane("tests", *_list_build_directory_parts(seed)),
+        *_in_lane("platforms", *_list_platform_parts(seed), maintenance),
+        *_in_lane("other", systems, simulation),
+        *_list_timed_parts(seed),
+    ]

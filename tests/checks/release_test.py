@@ -133,7 +133,26 @@ class GateTest(unittest.TestCase):
 
     def test_a_part_that_hangs_fails(self) -> None:
         part = Part("hangs", "", ("exec sleep 600",))
-        self.assertEqual("FAILED", RELEASE["execute"](part, self.root, self.store / "log", 0.05))
+        job = RELEASE["Job"](part, self.root, self.store / "log", 0)
+        self.assertEqual("FAILED", job.poll())
+
+    def test_lanes_run_side_by_side_and_other_parts_alone(self) -> None:
+        def make(seed: int) -> list[Part]:
+            def meet(name: str, other: str, lane: str) -> Part:
+                wait = f"timeout 60 sh -c 'until test -e build/{other}; do sleep 0.05; done'"
+                commands = (f"touch build/{name}", wait, "sleep 0.2", f"touch build/{name}.done")
+                return Part(name, "", commands, lane=lane)
+
+            return [
+                list_toy_parts(seed)[0],
+                meet("a1", "b1", "a"),
+                Part("a2", "", ("test -e build/a1.done", "touch build/a2"), lane="a"),
+                meet("b1", "a2", "b"),
+                Part("alone", "", ("test -e build/b1.done", "sleep 0.2", "touch build/alone")),
+                Part("c1", "", ("test -e build/alone",), lane="c"),
+            ]
+
+        self.assertEqual(0, self.play(make=make)[0], self.output)
 
     def test_uncommitted_changes_get_no_result(self) -> None:
         self.commit({"tests/first": "mkdir build/once || exit 0; touch edited"})
@@ -170,8 +189,10 @@ class RotationTest(unittest.TestCase):
         self.assertEqual((list("abcdef"), ["a"]), (choose(None, 1), choose(2, 1, "a")))
         self.assertEqual((2, choose(2, 1)), (len(set(choose(2, 1))), choose(2, 1)))
         self.assertEqual(set("abcdef"), {each for seed in range(30) for each in choose(2, seed)})
-        plans = str(list_parts(1) + list_parts(2))
+        plans = str([list_parts(seed) for seed in (4, 5, 6)])
         self.assertCountEqual(["docker", "podman"], re.findall(r"--engine (\w+)", plans))
+        for lab in ("--only-recover", "single-node", "objects", "accidents", "statefulset --"):
+            self.assertRegex(plans, rf"tests/run (kubernetes )?{lab}(?!build-only)")
 
 
 class PartsTest(unittest.TestCase):
@@ -193,7 +214,10 @@ class PartsTest(unittest.TestCase):
         )
 
     def test_each_program_accepts_its_arguments(self) -> None:
-        commands = [each for it in (*list_parts(999_999), *FORMER_PARTS) for each in it.commands]
+        parts = [part for seed in (999_997, 999_998, 999_999) for part in list_parts(seed)]
+        # The seeds differ only in what rotates, so one command of each form is enough.
+        forms = {re.sub(r"\d{6,}", "", each): each for it in parts for each in it.commands}
+        commands = [*forms.values(), *(each for it in FORMER_PARTS for each in it.commands)]
         for command in filter(re.compile(r"(\w+=\S+ )*(tests|deploy)/").match, commands):
             with self.subTest(command):
                 done = self.parse(command)
