@@ -204,15 +204,9 @@ def _list_platform_parts(seed: int) -> list[Part]:
     ]
 
 
-def _list_timed_parts(seed: int) -> list[Part]:
+def _list_fault_parts(seed: int) -> list[Part]:
     seeds = " ".join(f"--seed {each}" for each in range(seed, seed + 3))
     return [
-        _ctest(
-            "timed-tests",
-            "the tests that assert latency: the campaign's seeds and disasters, and real alerts",
-            f"{FULL} --rotate {seed} -- -R '{TIMED_TESTS}'",
-            files=(r"tests/integration/alerts_test\.py", *_long("campaign")),
-        ),
         _lab(
             "campaign-seeds",
             "fresh seeds of the campaign and of its disasters",
@@ -257,11 +251,20 @@ def list_parts(seed: int) -> list[Part]:
         " build/dev/tests/simulation_test",
         files=_long("simulation", "retention"),
     )
+    timed_tests = _ctest(
+        "timed-tests",
+        "the tests that assert latency: the campaign's seeds and disasters, and real alerts",
+        f"{FULL} --rotate {seed} -- -R '{TIMED_TESTS}'",
+        files=(r"tests/integration/alerts_test\.py", *_long("campaign")),
+    )
     return [
         BUILD,
         _provide(),
         *_in_lane("tests", *_list_build_directory_parts(seed)),
-        *_in_lane("platforms", *_list_platform_parts(seed), maintenance),
+        *_in_lane("platforms", *_list_platform_parts(seed)),
         *_in_lane("other", systems, simulation),
-        *_list_timed_parts(seed),
+        # The rest needs spare CPU. This part has no lane, so it waits for the three above.
+        timed_tests,
+        *_in_lane("faults", *_list_fault_parts(seed)),
+        *_in_lane("maintenance", maintenance),
     ]
