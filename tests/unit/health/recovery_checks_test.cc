@@ -153,8 +153,6 @@ std::vector<Change> ListUnknowns() {
       {"destination on this host", kOffsite, kNotChecked,
        [](auto& it) { it.protection.local_destinations = {"s3"}; }},
       {"no probe", kOffsite, kNotChecked, [](auto& it) { it.protection.probes.clear(); }},
-      {"credentials that can only list", kOffsite, kNotChecked,
-       [](auto& it) { it.protection.probes["s3"] = {.probed = kNow, .is_unreadable = true}; }},
       {"old probe", kOffsite, kNotChecked,
        [](auto& it) { it.protection.probes["s3"].probed = kNow - hours(30); }},
       {"the only key is on the host", kKey, kNotChecked,
@@ -193,6 +191,14 @@ TEST(RecoveryChecks, AnIntactBackupCountsIfNoQuorumCanEverBeAsked) {
   const RecoveryCheck check = installation.Assess()[CheckId::kData];
   EXPECT_EQ(check.state, CheckState::kVerified);
   EXPECT_NE(check.text.find("not compared"), std::string::npos) << check.text;
+}
+
+TEST(RecoveryChecks, CredentialsThatCanOnlyListLeaveTheDestinationUnchecked) {
+  Installation installation;
+  installation.protection.probes["s3"] = {.probed = kNow, .is_unreadable = true};
+  const RecoveryCheck check = installation.Assess()[CheckId::kOffsite];
+  EXPECT_EQ(check.state, CheckState::kNotChecked);
+  EXPECT_NE(check.next_step.Format().find("credentials that can read"), std::string::npos);
 }
 
 TEST(RecoveryChecks, EachChangeAffectsItsCheck) {
