@@ -61,9 +61,9 @@ class Housekeeper;
 class Engine {
  public:
   // The catalogue and the context outlive it. `is_awaited` tells whether an urgent job waits for
-  // the end of the running one.
+  // the end of the running one. `list_jobs` returns the queue's jobs, and may be empty.
   Engine(std::string cluster_name, Catalogue& catalogue, const WorkerContext& context,
-         std::function<bool()> is_awaited);
+         std::function<bool()> is_awaited, std::function<std::vector<Job>()> list_jobs = {});
 
   // What is to be done whoever carries the job out: the pin, since the newest backup of before the
   // alert may be here or at another warden.
@@ -93,6 +93,7 @@ class Engine {
   void PauseBeforeNextTry(Milliseconds pause, const std::function<Settings()>& settings,
                           const std::stop_token& stop) const;
   Failure TryOnce(Job& job, const Settings& settings, const std::stop_token& stop);
+  std::set<std::string> ListArchiveRequests() const;
   void DiscoverMembers(const Attempt& attempt);
   // Lets the snapshot make pauses that spare etcd.
   void SlowDown(Attempt& attempt) const;
@@ -122,6 +123,9 @@ class Engine {
   Catalogue& catalogue_;
   const WorkerContext context_;
   const std::function<bool()> is_awaited_;
+  const std::function<std::vector<Job>()> list_jobs_;
+  std::string last_backup_id_;
+  std::set<std::string> served_requests_;    // the archive's jobs that predate that backup
   Nanoseconds wall_over_steady_;             // to tell when the wall clock was set
   bool has_new_backup_ = false;              // and Maintain has not finished since
   bool needs_compression_ = false;           // also after a quarantined backup

@@ -91,7 +91,9 @@ Worker::Worker(std::string cluster_name, Catalogue catalogue, JobStore jobs, Job
       summary_(SummaryCache::Of(context_.env.files, catalogue_.directory())),
       queue_(cluster_name_, std::move(jobs), context_.env.clock, context_.env.log),
       requests_(std::move(requests)),
-      engine_(cluster_name_, catalogue_, context_, [this] { return queue_.HasUrgent(); }),
+      engine_(
+          cluster_name_, catalogue_, context_, [this] { return queue_.HasUrgent(); },
+          [this] { return queue_.History(); }),
       settings_(std::move(settings)) {}
 
 void Worker::Start(const std::stop_token& stop) {

@@ -164,6 +164,16 @@ TEST_F(DiskBudgetTest, TheArchiveNeedsNoBackupOfItsOwnIfOneStartedAfterItsReques
   EXPECT_EQ(RunJobOf({.needed_by = kArchiveNeed}).state, JobState::kSucceeded);
 }
 
+TEST_F(DiskBudgetTest, AnEarlierBackupDoesNotServeTheArchiveAfterAClockStep) {
+  Start();
+  Schedule();
+  clock_.StepWall(-std::chrono::hours(1));
+  const std::string waiting = Reserve({.needed_by = kArchiveNeed});
+  clock_.StepWall(std::chrono::hours(2));
+  ASSERT_TRUE(worker_->Confirm(waiting).ok());
+  EXPECT_EQ(Await(waiting).state, JobState::kSucceeded);
+}
+
 TEST_F(DiskBudgetTest, AWipeThatIsNotOnRecordYetLetsNothingExpire) {
   Start();
   for (int i = 0; i < 4; ++i) Schedule();
