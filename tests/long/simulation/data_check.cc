@@ -170,8 +170,6 @@ void DataCheck::CheckBackups(Task task) {
 }
 
 void DataCheck::CheckNewBackup() {
-  // A skipped job names an earlier backup, which was checked when it was taken.
-  if (context_.host.last_job().state == backup::JobState::kSkipped) return;
   const std::vector<std::string>& ids = context_.host.last_job().backup_ids;
   const Corruption corruption = context_.cluster.corruption();
   const bool is_trusted =

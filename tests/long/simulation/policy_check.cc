@@ -76,8 +76,7 @@ void PolicyCheck::AfterTask(bool has_crashed) {
     return space_at_bad_snapshot_.reset();
   }
   if (task_ == Task::kCopy) CheckUploads();
-  if (task_ != Task::kBackUp || context_.host.last_job().state == backup::JobState::kSkipped)
-    return;
+  if (task_ != Task::kBackUp) return;
   const bool has_succeeded = context_.host.has_last_job_succeeded();
   if (has_succeeded) trusted_offset_ = context_.ClockOffset();
   space_at_bad_snapshot_.reset();

@@ -35,7 +35,6 @@ void SpaceCheck::AfterTask() {
   if (task_ != Task::kBackUp) return;
   const backup::Job& job = context_.host.last_job();
   if (job.backup_ids.empty()) return CheckRefusal();
-  if (job.state == backup::JobState::kSkipped) return;
   report.Count("backup: taken", fmt::format("room {}", context_.Room()));
 }
 
