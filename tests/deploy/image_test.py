@@ -69,6 +69,13 @@ def once(image: str, *arguments: str, options: tuple[str, ...] = ()) -> Done:
                image, *arguments, check=False)  # fmt: skip
 
 
+@cache
+def is_static() -> bool:
+    """True for a release's binary. The development binary is unoptimized and includes gRPC."""
+    done = subprocess.run(["ldd", BINARY], capture_output=True, text=True, check=False, timeout=30)
+    return "libc.so" not in done.stdout
+
+
 def setUpModule() -> None:
     missing = [name for name in ("buildah", "podman", "runc") if not shutil.which(name)]
     if os.geteuid() != 0 or missing or not (STORE / "bookworm.tar").exists():
@@ -179,8 +186,9 @@ class Image(unittest.TestCase):
             self.assertNotRegex(name, r"^(var/(cache|log|lib/apt)|usr/share/(man|info|locale))/")
             if name.startswith("usr/share/doc/") and "/rclone/licenses/" not in name:
                 self.assertIn(Path(name).name, ("copyright", "etcd-warden.cdx.json"))
-        self.assertLess(sum(each.stat().st_size for each in self.files() if each.name != "rclone"),
-                        self.megabytes_max * MEGABYTE)  # fmt: skip
+        excluded = {"rclone"} if is_static() else {"rclone", "etcd-warden"}
+        size = sum(each.stat().st_size for each in self.files() if each.name not in excluded)
+        self.assertLess(size, self.megabytes_max * MEGABYTE)
         backups = (self.root / "var/lib/etcd-warden").stat()
         self.assertEqual((USER, 0o40700), (backups.st_uid, backups.st_mode))
 
@@ -188,8 +196,10 @@ class Image(unittest.TestCase):
         status = self.root / "var/lib/dpkg/status.d"
         packages = {each.name for each in status.iterdir()}
         wanted = {"ca-certificates", "base-files"}
-        if any(self.root.rglob("libgrpc++.so*")):
-            wanted |= {"libc6", "libssl3", "libgrpc++1.51"}
+        if not is_static():
+            wanted |= {"libc6", "libssl3"}
+            if any(self.root.rglob("libgrpc++.so*")):
+                wanted.add("libgrpc++1.51")
         else:  # The libraries are part of a static program, and its bill of materials names them.
             bill = (self.root / "usr/share/doc/etcd-warden/etcd-warden.cdx.json").read_text()
             for library in ("glibc", "openssl", "grpc"):
