@@ -27,7 +27,7 @@ std::vector<const backup::Brief*> BackupsOn(const Chain& chain, std::int64_t new
   const Era era = eras.Of(chain);
   const WallTime begun = chain.begun();
   for (const backup::Brief& backup : backups) {
-    if (!CanBeBase(backup) || eras.At(backup.cluster_id, backup.created) != era) continue;
+    if (!CanBeBase(backup) || eras.OfBackup(backup) != era) continue;
     const std::int64_t revision = *backup.revision;
     // An older backup with a higher revision belongs to the timeline before a restore.
     const bool is_ahead = revision > chain.after + 1 && backup.created + kTimeDoubtMax < begun;

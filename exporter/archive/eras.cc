@@ -1,6 +1,7 @@
 #include "exporter/archive/eras.h"
 
 #include <algorithm>
+#include <iterator>
 #include <span>
 
 #include "exporter/base/crc32c.h"
@@ -85,6 +86,16 @@ Eras Eras::Find(const ArchiveListing& listing, const SegmentReader& read) {
     const WallTime end = std::max(later->covered, later->begun()) + Milliseconds(1);
     if (!eras.IsAbandoned(eras.Of(*later))) begins.push_back(end);
     begins.back() = std::max(begins.back(), end);
+
+    const auto next = std::next(later);
+    eras.abandoned_.push_back({.era = eras.Of(*later),
+                               .covered = later->covered,
+                               .covered_revision = later->covered_revision,
+                               .ended_at = later->ended_at,
+                               .has_lost_data = next != listing.chains.end() &&
+                                                !next->is_unreadable() &&
+                                                (next->cluster_id != later->cluster_id ||
+                                                 next->lowest_base() < later->covered_revision)});
   }
   return eras;
 }
@@ -95,6 +106,22 @@ Era Eras::At(std::uint64_t cluster_id, WallTime time) const {
   return {.cluster_id = cluster_id,
           .number = static_cast<int>(std::ranges::count_if(
               begins->second, [&](WallTime begin) { return begin <= time; }))};
+}
+
+Era Eras::OfBackup(std::uint64_t cluster_id, WallTime started, WallTime created,
+                   std::optional<std::int64_t> revision) const {
+  const Era by_time = At(cluster_id, created);
+  const Era previous{.cluster_id = cluster_id, .number = by_time.number - 1};
+  for (const AbandonedChain& chain : abandoned_) {
+    if (chain.era != previous || !revision || started >= chain.ended_at) continue;
+    // After a restore that bumps the revision, a higher one can also be from the next era.
+    const bool continues_chain =
+        *revision > chain.covered_revision
+            ? chain.has_lost_data
+            : *revision == chain.covered_revision || started <= chain.covered;
+    if (continues_chain) return previous;
+  }
+  return by_time;
 }
 
 bool Eras::IsAbandoned(const Era& era) const {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,10 +33,26 @@ class Eras {
 
   Era At(std::uint64_t cluster_id, WallTime time) const;
   Era Of(const Chain& chain) const { return At(chain.cluster_id, chain.begun()); }
+  // A backup from after the archive's last look at the cluster can still precede the restore.
+  template <typename BriefOrManifest>
+  Era OfBackup(const BriefOrManifest& backup) const {
+    return OfBackup(backup.cluster_id, backup.started, backup.created, backup.revision);
+  }
+  Era OfBackup(std::uint64_t cluster_id, WallTime started, WallTime created,
+               std::optional<std::int64_t> revision) const;
   // Whether another era or another cluster has followed.
   bool IsAbandoned(const Era& era) const;
 
  private:
+  struct AbandonedChain {
+    Era era;
+    WallTime covered;
+    std::int64_t covered_revision = 0;
+    WallTime ended_at;
+    bool has_lost_data = false;  // the next chain has another cluster ID, or a lower revision
+  };
+
+  std::vector<AbandonedChain> abandoned_;
   std::map<std::uint64_t, std::vector<WallTime>> begins_;  // of every era but the first
 };
 

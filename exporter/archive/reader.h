@@ -46,12 +46,8 @@ class ArchiveReader {
   // The files when the reader was opened. Later appends to open segments are not included.
   const ArchiveListing& listing() const { return listing_; }
   const Eras& eras() const { return eras_; }
-  Era EraOf(const backup::Manifest& backup) const {
-    return eras_.At(backup.cluster_id, backup.created);
-  }
-  Era EraOf(const backup::Brief& backup) const {
-    return eras_.At(backup.cluster_id, backup.created);
-  }
+  Era EraOf(const backup::Manifest& backup) const { return eras_.OfBackup(backup); }
+  Era EraOf(const backup::Brief& backup) const { return eras_.OfBackup(backup); }
   // Histories that ran beside the trunk. Their chains are excluded from listing().
   const std::vector<CloneBranch>& branches() const { return branches_; }
   // Returns a reader of one line, numbered as by FindLine().

@@ -53,7 +53,7 @@ class CutPlanner {
       if (is_later && each.revision >= archive_.NewestOf(chain)) bases.push_back(&each);
     }
     for (const backup::Brief& each : keep_from_) {
-      if (eras_.At(each.cluster_id, each.created) != eras_.Of(chain)) continue;
+      if (eras_.OfBackup(each) != eras_.Of(chain)) continue;
       if (each.revision < bases.front()->revision) continue;
       std::erase_if(bases, [&](const auto* base) { return base->revision > each.revision; });
     }

@@ -65,5 +65,35 @@ TEST(Eras, AChainKeepsItsLaterBackupsIfTheClockWentBackBeforeAWipe) {
   EXPECT_FALSE(eras.IsAbandoned(eras.Of(current)));
 }
 
+TEST(Eras, ABackupFromJustBeforeAWipeStaysWithTheAbandonedChain) {
+  const auto read = [](const SegmentFile&) -> Result<Segment> {
+    return Status(Code::kNotFound, "the chains have no segments");
+  };
+  Chain wiped = MakeFetchedChain("20260101T100000000Z-00000001", 231);
+  Chain next = MakeFetchedChain("20260101T110000000Z-00000002", 1);
+  wiped.fetched_from = next.fetched_from = "";
+  wiped.is_abandoned = true;
+  wiped.ended_at = next.begun();
+  const auto is_on_wiped = [&](WallTime started, std::int64_t revision) {
+    ArchiveListing listing;
+    listing.chains = {wiped, next};
+    const Eras eras = Eras::Find(listing, read);
+    return eras.OfBackup(1, started, started + Seconds(5), revision) == eras.Of(wiped);
+  };
+  const WallTime unobserved = wiped.covered + Seconds(1);
+  const std::int64_t last = wiped.covered_revision;
+
+  EXPECT_TRUE(is_on_wiped(wiped.covered - Seconds(1), last - 1)) << "it was still being verified";
+  EXPECT_TRUE(is_on_wiped(unobserved, last));
+  EXPECT_TRUE(is_on_wiped(unobserved, last + 50)) << "the archive was stopped";
+  EXPECT_FALSE(is_on_wiped(unobserved, last - 1)) << "a rollback";
+  EXPECT_FALSE(is_on_wiped(wiped.ended_at + Seconds(1), last));
+
+  next.after = last + 1'000'000;
+  EXPECT_FALSE(is_on_wiped(unobserved, next.after)) << "a restore has bumped the revision";
+  next.cluster_id = 2;
+  EXPECT_TRUE(is_on_wiped(unobserved, last + 50));
+}
+
 }  // namespace
 }  // namespace warden::archive
