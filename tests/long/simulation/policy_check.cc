@@ -122,6 +122,8 @@ void PolicyCheck::CheckCut() {
   context_.report.Count("room: archive shortened");
   CheckMoment("the archive");
   CheckGoodHistoryMayGo("the archive");
+  // The snapshots keep the deleted segments, so thinning may pause for a day, as after a removal.
+  if (disk_.has_snapshots()) stalled_since_ = context_.clock.Now();
 }
 
 void PolicyCheck::CheckOffload(const std::string& id) {
