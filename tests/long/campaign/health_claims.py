@@ -145,6 +145,15 @@ def is_reported(alerts: list[dict[str, Any]], blocked_ids: set[int], is_outage: 
     return {f"{each:x}" for each in blocked_ids} <= named
 
 
+def is_mentioned(alerts: list[dict[str, Any]], name: str) -> bool:
+    """Whether the alert about another failing member also gives this member's diagnosis."""
+    return any(
+        f" {name} (" in each["description"]
+        for each in alerts
+        if each["severity"] != "info" and each.get("member_id")
+    )
+
+
 def _find_needless_page(world: World) -> str | None:
     """One member that has just gone down is only a warning while all others work."""
     metrics = world.monitoring.warden.metrics()
@@ -183,8 +192,13 @@ def check_alerts(world: World) -> None:
 
     def fires() -> bool:
         alerts[:] = world.monitoring.firing()
-        # One alert reports an incident, and it names only one of the members.
-        return any(is_reported(alerts, {each.id}, is_outage) for each in blocked - removed)
+        # One alert reports an incident. Its labels name only one of the members, which may be a
+        # slow one that still takes some writes.
+        return any(
+            is_reported(alerts, {each.id}, is_outage)
+            or (not is_outage and is_mentioned(alerts, each.name))
+            for each in blocked - removed
+        )
 
     with suppress(LabError):
         wait_until(fires, ALERT_LIMIT, "an alert fires", interval=2)

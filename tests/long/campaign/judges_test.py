@@ -26,6 +26,7 @@ from long.campaign.health_claims import (
     ReportedHealth,
     contradiction,
     find_removed_on_advice,
+    is_mentioned,
     is_reported,
 )
 from long.campaign.notice_claims import describe_excess
@@ -140,6 +141,13 @@ class HealthTest(unittest.TestCase):
         self.assertFalse(is_reported([member, quorum], {0xAB, 0xCD}, is_outage=False))
         self.assertTrue(is_reported([quorum], {0xAB}, is_outage=True))
         self.assertFalse(is_reported([member, backup], {0xAB}, is_outage=True))
+
+    def test_an_alert_about_one_member_reports_another_only_with_its_diagnosis(self) -> None:
+        text = "Diagnosis: m4 (10.0.0.4:2379) is slower than m1. m5 (10.0.0.5:2379) is down."
+        alert = {"severity": "critical", "member_id": "ab", "description": text}
+        self.assertTrue(is_mentioned([alert], "m5"))
+        self.assertFalse(is_mentioned([alert], "m1"))
+        self.assertFalse(is_mentioned([alert | {"severity": "info"}], "m5"))
 
     def test_only_a_member_that_was_removed_on_advice_needs_no_alert(self) -> None:
         removed, refused, dropped = members = Mock(), Mock(), Mock()
