@@ -11,7 +11,7 @@ CAUSES = {
     "observer": r"etcd-warden is overloaded|cannot resolve",
     "mtu": r"\bMTU\b|large packets",
     "partition": r"partition|firewall",
-    "network": r"network|bandwidth|packet loss",
+    "network": r"network|bandwidth|packet loss|\blinks? to\b",
     "space": r"disk space|disk is full",
     "disk": r"\bdisks?\b|I/O|(commit|WAL write) is",
     "cpu": r"\bCPU\b(?! (time|seconds|use|core))",

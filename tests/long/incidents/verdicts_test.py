@@ -56,6 +56,11 @@ class VerdictsTest(unittest.TestCase):
         self.assertFalse(_judge("delayed-link", text).false_causes)
         self.assertTrue(_judge("slow-disk", text).false_causes)
 
+    def test_a_link_that_is_down_is_a_network_fault(self) -> None:
+        text = (AT_RISK, "m3 is unhealthy: its link to m2 is down.")
+        self.assertFalse(_judge("flapping-link", text).false_causes)
+        self.assertTrue(_judge("kill", text).false_causes)
+
     def test_silence_counts_only_if_clients_felt_the_fault(self) -> None:
         self.assertTrue(_judge("kill").is_counted)
         self.assertFalse(_judge("kill", failed=0).is_counted)
