@@ -8,6 +8,7 @@
 #include "exporter/base/wording.h"
 #include "exporter/diagnosis/cause_table.h"
 #include "exporter/diagnosis/context.h"
+#include "exporter/diagnosis/quantities.h"
 #include "exporter/diagnosis/thresholds.h"
 
 namespace warden::diagnosis {
@@ -38,6 +39,17 @@ bool IsFarFromQuorum(const Context& context, const Interval& window) {
     if (!is_far) ++near;
   }
   return !window.now.peers.empty() && near <= context.verdict.voters / 2;
+}
+
+// A follower's reads also wait for the leader, so they say nothing about the follower while the
+// leader has far more slow requests itself.
+bool HasSlowerLeader(const Context& context, const Interval& window) {
+  return std::ranges::any_of(context.members, [&](const ObservedMember& each) {
+    if (each.member.id != context.verdict.leader_id || each.metrics() == nullptr) return false;
+    const std::optional<Interval> leaders = each.readings->Window();
+    return leaders && leaders->Rate(&Metrics::slow_requests) >
+                          kUnusualFactor * window.Rate(&Metrics::slow_requests);
+  });
 }
 
 // Tells expensive reads from a slow disk, which also slows requests, by the size of the responses.
@@ -142,7 +154,8 @@ std::optional<Finding> FindRequestProblem(const Context& context, const Observed
         .found = "failed to commit " + FormatCount(failed) + " writes in " + Span(window->span),
         .alert = alerts::kProposalsFailing};
   }
-  if (HasManySlowRequests(context, *window) && !IsFarFromQuorum(context, *window)) {
+  if (HasManySlowRequests(context, *window) && !IsFarFromQuorum(context, *window) &&
+      !HasSlowerLeader(context, *window)) {
     return Finding{.cause = Cause::kSlowRequests,
                    .found = "took more than 100 ms for " +
                             FormatCount(window->Increase(&Metrics::slow_requests)) +

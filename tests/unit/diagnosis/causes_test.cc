@@ -436,6 +436,19 @@ TEST_F(Causes, SlowReadsOnADistantMemberAreNotReported) {
   EXPECT_EQ(Summary(), "");
 }
 
+TEST_F(Causes, AFollowerIsNotBlamedForReadsThatWaitForASlowerLeader) {
+  Pass(kFiveMinutes, [&] {
+    pages[1].slow_requests += 100;
+    pages[2].slow_requests += 5;
+  });
+  EXPECT_EQ(Summary(), "slow_requests m2");
+  Pass(kFiveMinutes, [&] {
+    pages[1].slow_requests += 5;
+    pages[2].slow_requests += 5;
+  });
+  EXPECT_EQ(Summary(), "slow_requests m3, slow_requests m2");
+}
+
 TEST_F(Causes, ADatabaseThatIsFullWithinAnHourIsReportedEarly) {
   for (etcd::MemberMetrics& page : pages) page.quota_bytes = 100e6;
   const auto grow = [&](std::int64_t bytes) {
