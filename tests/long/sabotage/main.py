@@ -6,6 +6,7 @@ import os
 import sys
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor, as_completed
+from contextlib import ExitStack
 from pathlib import Path
 
 from lab import programs, runner, sandbox
@@ -48,7 +49,8 @@ def main() -> int:
 
     outcomes = []
     print(ROW.format("CASE", "RESULT", "LOST", "WARNED", "SECONDS"))
-    with ThreadPoolExecutor(options.jobs) as pool:
+    with ThreadPoolExecutor(options.jobs) as pool, ExitStack() as cleanup:
+        cleanup.callback(pool.shutdown, cancel_futures=True)  # Ctrl-C starts no further case
         runs = [pool.submit(runner.play, it, options.binary, keep=options.keep) for it in cases]
         for each in (run.result() for run in as_completed(runs)):
             outcomes.append(each)
