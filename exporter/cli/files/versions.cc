@@ -220,10 +220,8 @@ Status ExtractFileVersion(Console& console, const FilesExtractFlags& flags) {
   const auto read = [&](const host_files::Repository& repository,
                         const config::ClusterConfig& cluster, const Env& env) -> Status {
     WARDEN_ASSIGN_OR_RETURN(chosen, repository.Choose(query));
-    // The data is downloaded only if there is an earlier version to choose instead.
-    const bool is_first =
-        repository.stored().OfHost(chosen.version.host).front().id == chosen.version.id;
-    if ((query.time || !query.backup.empty()) && !is_first) {
+    // Even a host's only version may not fit, because the backup can be a clone's.
+    if (query.time || !query.backup.empty()) {
       WARDEN_RETURN_IF_ERROR(MatchToState(repository, flags.identity.file(),
                                           FindNeedsOfState(flags, cluster, env), chosen));
     }

@@ -112,12 +112,14 @@ class Viewpoint:
         }
         return methods[command](selector)
 
-    def extract_files(self, selector: Selector) -> Path | None:
-        """Returns the directory with production's files, or None after a refusal."""
+    def extract_files(self, selector: Selector) -> tuple[Path, bool] | None:
+        """Returns the directory with the files and whether it warned, or None after a refusal."""
         output = self._name_output()
         flags = [f"--output={output}", "--from-host=prod-1"]
         answer = self._run("files extract", selector, selector.source, *flags)
-        return None if answer.is_refusal else self.host.machine.path(output)
+        if answer.is_refusal:
+            return None
+        return self.host.machine.path(output), "warning: " in answer.result.err
 
     def _name_output(self) -> str:
         self._outputs += 1

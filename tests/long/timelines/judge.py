@@ -167,7 +167,11 @@ class Judge:
         if not self._story.world.is_kubernetes or len(states) != 1:
             return
         [state] = states
-        if "--at-revision" not in selector.target and (root := view.extract_files(selector)):
+        if "--at-revision" not in selector.target and (found := view.extract_files(selector)):
+            root, has_warned = found
+            # The backup directory has no version with the keys of a clone.
+            if has_warned and isinstance(view, BackupHost) and state in view.unfit_states:
+                return
             unfit = state.keys.list_unfit_files(root)
             evidence = f"`files extract` gives the wrong {', '.join(unfit)} for {state}"
             self._check(Claim.FILES, not unfit, evidence)
