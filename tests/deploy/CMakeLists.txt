@@ -41,6 +41,7 @@ foreach(subject debian debian_smoke ${booting})
   set_tests_properties(deploy.${subject} PROPERTIES
     LABELS slow
     TIMEOUT 900
+    COST 60
     RESOURCE_LOCK debian-root
     ENVIRONMENT WARDEN_BINARY=${warden_program})
   warden_skips(deploy.${subject} "no Debian root is here" "only root can boot")  # in the words of lab/debian.py
@@ -48,7 +49,9 @@ endforeach()
 # Only this one runs without `tests/run --packaging`.
 set_property(TEST deploy.debian_smoke APPEND PROPERTY ENVIRONMENT WARDEN_PACKAGING=yes)
 set_tests_properties(deploy.debian_smoke PROPERTIES COST 100)
-set_tests_properties(deploy.procedures PROPERTIES TIMEOUT 2400)
+set_tests_properties(deploy.procedures PROPERTIES TIMEOUT 2400 COST 100)
+# The locks only bound the load. These tests mostly wait, so two queues of about equal length run side by side.
+set_tests_properties(deploy.procedures deploy.recover deploy.reconfigure PROPERTIES RESOURCE_LOCK debian-cluster)
 
 # The container images, which tests/deploy/image_test.py has deploy/container/build make and runs.
 warden_add_test(deploy.image

@@ -256,7 +256,7 @@ warden_set_for_subjects(COST 50 archive archive_faults copies_s3 defragment keys
                         member_changes member_service restore_kills space)
 warden_set_for_subjects(COST 100 age repairs shared_disk ${member_replace_parts})
 # The longest, which wait for timers most of the time: nobody should wait for them at the end.
-foreach(subject alertmanager copies_trouble kubeadm page patroni quickstart
+foreach(subject alertmanager copies_trouble existing_stack kubeadm lost_control_plane page patroni quickstart
         requests restore_trouble runbooks schedules wardens versions_options_3_4 versions_options_3_7)
   set_tests_properties(integration.${subject} PROPERTIES COST 100)
 endforeach()

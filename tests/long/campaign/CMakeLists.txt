@@ -22,6 +22,7 @@ warden_campaign_test(without_ssh)
 set_tests_properties(campaign.liar campaign.installers campaign.seeds campaign.disasters campaign.undo
   campaign.evidence campaign.repository campaign.storage campaign.places campaign.without_ssh PROPERTIES
   LABELS slow
+  PROCESSORS 2 # each plays several clusters at once
   TIMEOUT 1900 # the campaign ends a seed after 1800 s, and says where it was
   ENVIRONMENT WARDEN_BINARY=${warden_program})
 # The checks allow the program a few seconds of delay, which other tests could use up.
