@@ -4,6 +4,8 @@ from dataclasses import dataclass, replace
 
 ARTEFACTS = "build/release/artefacts"
 STATIC = "build/release/static/etcd-warden"
+# A copy, because another lane may relink build/dev while a lab runs the binary.
+DYNAMIC = "build/release/dynamic/etcd-warden"
 
 
 @dataclass(frozen=True)
@@ -58,8 +60,8 @@ OWN_PARTS = (
     r"^((campaign|deploy|incidents|integration|simulation)\.|misconfigurations_|upgrades$"
     r"|(sabotage|timelines)_smoke$)"
 )
-# These tests assert latency, or that etcd is not slow.
-TIMED_TESTS = r"^(campaign\.(disasters|installers|seeds)|integration\.alerts)$"
+# These tests assert latency.
+TIMED_TESTS = r"^campaign\.(disasters|installers|seeds)$"
 # Everything but integration.alerts. `--rotate` already uses ctest's only -E.
 UNTIMED_INTEGRATION = r"^integration\.([^a]|a[^l]|alertmanager)"
 TOOLS = ("root", "go", "npm", "micromamba")
@@ -88,6 +90,7 @@ def _provide() -> Part:
         "test-build",
         "the unit tests, the development binary and the test servers",
         f"{FULL} --packaging --build-only",
+        f"install -D build/dev/etcd-warden {DYNAMIC}",
         *(f"WARDEN_BINARY={STATIC} tests/run {lab} --build-only" for lab in labs),
         "command -v htpasswd || apt-get install --yes --no-install-recommends apache2-utils",
         files=(),
@@ -138,19 +141,6 @@ def _list_build_directory_parts(seed: int) -> list[Part]:
             "every rolling upgrade of etcd",
             f"{FULL} -- -R '^upgrades$'",
             files=_long("upgrades", "misconfigurations"),
-        ),
-        # These two labs skip days with a preloaded library, which a static binary cannot load.
-        _lab(
-            "sabotage",
-            "every sabotage, with the development binary",
-            "tests/run sabotage",
-            uses=("sabotage",),
-        ),
-        _lab(
-            "timelines",
-            "fresh stories, with the development binary",
-            f"tests/run timelines --seed {seed} --count 12",
-            uses=("timelines", "sabotage"),
         ),
     ]
 
@@ -204,7 +194,24 @@ def _list_platform_parts(seed: int) -> list[Part]:
     ]
 
 
-def _list_fault_parts(seed: int) -> list[Part]:
+def _list_timed_parts(seed: int) -> list[Part]:
+    return [
+        _ctest(
+            "timed-tests",
+            "the campaign's fixed seeds, disasters and installers",
+            f"{FULL} -- -R '{TIMED_TESTS}'",
+            files=_long("campaign"),
+        ),
+        _ctest(
+            "incidents",
+            "the table of incidents with one etcd version",
+            rf"{FULL} --rotate {seed} -- -R '^incidents\.'",
+            files=_long("incidents", "campaign"),
+        ),
+    ]
+
+
+def _list_seeded_parts(seed: int) -> list[Part]:
     seeds = " ".join(f"--seed {each}" for each in range(seed, seed + 3))
     return [
         _lab(
@@ -213,12 +220,6 @@ def _list_fault_parts(seed: int) -> list[Part]:
             f"tests/run campaign --binary {STATIC} --jobs 3 {seeds}",
             f"tests/run campaign --binary {STATIC} --jobs 3 --recover {seeds}",
             uses=("campaign",),
-        ),
-        _ctest(
-            "incidents",
-            "the table of incidents with one etcd version",
-            rf"{FULL} --rotate {seed} -- -R '^incidents\.'",
-            files=_long("incidents", "campaign"),
         ),
         _lab(
             "incident-seeds",
@@ -244,27 +245,46 @@ def list_parts(seed: int) -> list[Part]:
         f"tests/run maintenance --binary {STATIC}",
         uses=("maintenance",),
     )
+    # These two labs skip days with a preloaded library, which a static binary cannot load.
+    sabotage = _lab(
+        "sabotage",
+        "every sabotage, with the development binary",
+        f"tests/run sabotage --binary {DYNAMIC}",
+        uses=("sabotage",),
+    )
+    timelines = _lab(
+        "timelines",
+        "fresh stories, with the development binary",
+        f"tests/run timelines --binary {DYNAMIC} --seed {seed} --count 12",
+        uses=("timelines", "sabotage"),
+    )
     simulation = _ctest(
         "simulation",
         "fresh simulated years of the disk policy",
+        # It has no timeouts, so it gets only the CPU that the labs leave. Where Linux groups
+        # processes by session, a nice value counts only within the part.
+        "renice 19 $$",
+        "[[ ! -w /proc/$$/autogroup ]] || echo 19 >/proc/$$/autogroup",
         f"WARDEN_SEED={seed} WARDEN_YEARS=40 WARDEN_REPLICA_YEARS=4"
         " build/dev/tests/simulation_test",
         files=_long("simulation", "retention"),
     )
-    timed_tests = _ctest(
-        "timed-tests",
-        "the tests that assert latency: the campaign's seeds and disasters, and real alerts",
-        f"{FULL} --rotate {seed} -- -R '{TIMED_TESTS}'",
-        files=(r"tests/integration/alerts_test\.py", *_long("campaign")),
+    alerts = _ctest(
+        "alerts",
+        "real alerts, which must not report a slow etcd",
+        rf"{FULL} --rotate {seed} -- -R '^integration\.alerts$'",
+        files=(r"tests/integration/alerts_test\.py",),
     )
     return [
         BUILD,
         _provide(),
-        *_in_lane("tests", *_list_build_directory_parts(seed)),
-        *_in_lane("platforms", *_list_platform_parts(seed)),
-        *_in_lane("other", systems, simulation),
-        # The rest needs spare CPU. This part has no lane, so it waits for the three above.
-        timed_tests,
-        *_in_lane("faults", *_list_fault_parts(seed)),
+        # These two lanes fill two cores. Beside a third, healthy members miss their heartbeats.
+        *_in_lane("tests", *_list_build_directory_parts(seed), timelines, systems),
+        *_in_lane("platforms", *_list_platform_parts(seed), sabotage),
+        # The rest needs spare CPU. This part has no lane, so it waits for the two above.
+        alerts,
+        *_in_lane("timed", *_list_timed_parts(seed)),
+        *_in_lane("seeds", *_list_seeded_parts(seed)),
         *_in_lane("maintenance", maintenance),
+        *_in_lane("simulation", simulation),
     ]
