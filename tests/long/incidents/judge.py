@@ -141,8 +141,12 @@ def _on_page(world: World, cause: str | None = None) -> list[dict[str, str]]:
 def _check_status(world: World, incident: Incident) -> None:
     # A slow disk delays Status and the metrics page, so the default time can be too short for it.
     more_time = ["--command-timeout=15s"] * (incident.cause == "disk_slow")
-    result = world.wardens[0].run("status", "-w", "json", *more_time)
-    findings = [each for row in json.loads(result.out) for each in row["findings"]]
+    # `status` sees one second, in which a starved member can complete too few expensive reads.
+    for _ in range(5 if incident.cause == "expensive_requests" else 1):
+        result = world.wardens[0].run("status", "-w", "json", *more_time)
+        findings = [each for row in json.loads(result.out) for each in row["findings"]]
+        if findings:
+            break
     if incident.hurts and result.code != 1:
         raise LabError(f"writes fail, but status ends with {result}")
     if any(each["cause"] == "user_refused" for each in findings):
