@@ -438,15 +438,15 @@ TEST_F(Causes, SlowReadsOnADistantMemberAreNotReported) {
 
 TEST_F(Causes, AFollowerIsNotBlamedForReadsThatWaitForASlowerLeader) {
   Pass(kFiveMinutes, [&] {
-    pages[1].slow_requests += 100;
+    pages[0].slow_requests += 100;
     pages[2].slow_requests += 5;
   });
-  EXPECT_EQ(Summary(), "slow_requests m2");
+  EXPECT_EQ(Summary(), "slow_requests m1");
   Pass(kFiveMinutes, [&] {
-    pages[1].slow_requests += 5;
+    pages[0].slow_requests += 5;
     pages[2].slow_requests += 5;
   });
-  EXPECT_EQ(Summary(), "slow_requests m3, slow_requests m2");
+  EXPECT_EQ(Summary(), "slow_requests m3, slow_requests m1");
 }
 
 TEST_F(Causes, ADatabaseThatIsFullWithinAnHourIsReportedEarly) {
