@@ -119,8 +119,9 @@ Status ListFileVersions(Console& console, const FileVersionFlags& flags) {
 }
 
 void ReportExtraction(Console& console, const FilesExtractFlags& flags,
-                      const offsite::FileVersion& version, const Files::Path& root,
+                      const host_files::ChosenVersion& chosen, const Files::Path& root,
                       const host_files::Extracted& extracted) {
+  const offsite::FileVersion& version = chosen.version;
   const std::vector<std::string> paths = ListEntryPaths(extracted.written, root);
   const Format format = flags.source.format.format();
   if (format != Format::kJson) {
@@ -142,6 +143,7 @@ void ReportExtraction(Console& console, const FilesExtractFlags& flags,
                        {{"version", FileVersionToJson(version)},
                         {"files", paths},
                         {"kept", extracted.kept},
+                        {"warnings", chosen.warnings},
                         {"next_steps", steps}});
   if (format == Format::kJson) return;
   console.out.flush();
@@ -237,7 +239,7 @@ Status ExtractFileVersion(Console& console, const FilesExtractFlags& flags) {
       .is_preview = flags.dry_run.given(), .replaces = flags.replaces, .now = SystemClock().Now()};
   WARDEN_ASSIGN_OR_RETURN(const auto extracted,
                           host_files::Extract(contents.entries, root, options));
-  ReportExtraction(console, flags, chosen.version, root, extracted);
+  ReportExtraction(console, flags, chosen, root, extracted);
   if (contents.problems.empty()) return {};
   return {
       Code::kFailedPrecondition, "this version is incomplete: " + Join(contents.problems, "; "),

@@ -112,14 +112,14 @@ class Viewpoint:
         }
         return methods[command](selector)
 
-    def extract_files(self, selector: Selector) -> tuple[Path, bool] | None:
-        """Returns the directory with the files and whether it warned, or None after a refusal."""
+    def extract_files(self, selector: Selector) -> tuple[Path, list[str]] | None:
+        """Returns the directory with the files and the warnings, or None after a refusal."""
         output = self._name_output()
-        flags = [f"--output={output}", "--from-host=prod-1"]
+        flags = [f"--output={output}", "--from-host=prod-1", "-w=json"]
         answer = self._run("files extract", selector, selector.source, *flags)
         if answer.is_refusal:
             return None
-        return self.host.machine.path(output), "warning: " in answer.result.err
+        return self.host.machine.path(output), json.loads(answer.result.out)["warnings"]
 
     def _name_output(self) -> str:
         self._outputs += 1

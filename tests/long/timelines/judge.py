@@ -168,11 +168,11 @@ class Judge:
             return
         [state] = states
         if "--at-revision" not in selector.target and (found := view.extract_files(selector)):
-            root, has_warned = found
-            # The backup directory has no version with the keys of a clone.
-            if has_warned and isinstance(view, BackupHost) and state in view.unfit_states:
-                return
+            root, warnings = found
             unfit = state.keys.list_unfit_files(root)
+            # The backup directory has no version with the keys of a clone.
+            if isinstance(view, BackupHost) and state in view.unfit_states:
+                unfit = [name for name in unfit if not any(name in each for each in warnings)]
             evidence = f"`files extract` gives the wrong {', '.join(unfit)} for {state}"
             self._check(Claim.FILES, not unfit, evidence)
 
