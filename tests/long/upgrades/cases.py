@@ -61,6 +61,11 @@ def stop_a_member(cluster: Cluster) -> None:
 
 
 def expire_a_certificate(cluster: Cluster) -> None:
+    # The client first reads the TTLs of the leases. A follower forwards that request to the leader
+    # over a new connection, so the certificate must not be the leader's.
+    leader, first = cluster.leader_first()[0], cluster.members[0]
+    if leader is not first:
+        leader.connect().call("maintenance/transfer-leadership", LONG_TIMEOUT, targetID=first.id)
     Host(cluster.members[1], cluster.installer).issue(f"subjectAltName={ALL_NAMES}", days=-1)
 
 
