@@ -194,26 +194,21 @@ def _list_platform_parts(seed: int) -> list[Part]:
     ]
 
 
-def _list_timed_parts(seed: int) -> list[Part]:
+def _list_latency_sensitive_parts(seed: int) -> list[Part]:
+    seeds = " ".join(f"--seed {each}" for each in range(seed, seed + 3))
     return [
-        _ctest(
-            "timed-tests",
-            "the campaign's fixed seeds, disasters and installers",
-            f"{FULL} -- -R '{TIMED_TESTS}'",
-            files=_long("campaign"),
-        ),
         _ctest(
             "incidents",
             "the table of incidents with one etcd version",
             rf"{FULL} --rotate {seed} -- -R '^incidents\.'",
             files=_long("incidents", "campaign"),
         ),
-    ]
-
-
-def _list_seeded_parts(seed: int) -> list[Part]:
-    seeds = " ".join(f"--seed {each}" for each in range(seed, seed + 3))
-    return [
+        _lab(
+            "incident-seeds",
+            "one fresh fault of each of the 16 kinds, judged by its notifications",
+            f"tests/run incidents --binary {STATIC} --seeds {seed}-{seed + 15}",
+            uses=("incidents", "campaign"),
+        ),
         _lab(
             "campaign-seeds",
             "fresh seeds of the campaign and of its disasters",
@@ -221,11 +216,17 @@ def _list_seeded_parts(seed: int) -> list[Part]:
             f"tests/run campaign --binary {STATIC} --jobs 3 --recover {seeds}",
             uses=("campaign",),
         ),
-        _lab(
-            "incident-seeds",
-            "one fresh fault of each of the 16 kinds, judged by its notifications",
-            f"tests/run incidents --binary {STATIC} --seeds {seed}-{seed + 15}",
-            uses=("incidents", "campaign"),
+        _ctest(
+            "timed-tests",
+            "the campaign's fixed seeds, disasters and installers",
+            f"{FULL} -- -R '{TIMED_TESTS}'",
+            files=_long("campaign"),
+        ),
+        _ctest(
+            "alerts",
+            "real alerts, which must not report a slow etcd",
+            rf"{FULL} --rotate {seed} -- -R '^integration\.alerts$'",
+            files=(r"tests/integration/alerts_test\.py",),
         ),
     ]
 
@@ -269,22 +270,14 @@ def list_parts(seed: int) -> list[Part]:
         " build/dev/tests/simulation_test",
         files=_long("simulation", "retention"),
     )
-    alerts = _ctest(
-        "alerts",
-        "real alerts, which must not report a slow etcd",
-        rf"{FULL} --rotate {seed} -- -R '^integration\.alerts$'",
-        files=(r"tests/integration/alerts_test\.py",),
-    )
     return [
         BUILD,
         _provide(),
-        # These two lanes fill two cores. Beside a third, healthy members miss their heartbeats.
+        # These two lanes fill two cores. Beside a third, healthy members miss their heartbeats and
+        # commands time out. Each lane ends with its lightest parts, because the seeded and timed
+        # parts need spare CPU.
         *_in_lane("tests", *_list_build_directory_parts(seed), timelines, systems),
-        *_in_lane("platforms", *_list_platform_parts(seed), sabotage),
-        # The rest needs spare CPU. This part has no lane, so it waits for the two above.
-        alerts,
-        *_in_lane("timed", *_list_timed_parts(seed)),
-        *_in_lane("seeds", *_list_seeded_parts(seed)),
-        *_in_lane("maintenance", maintenance),
-        *_in_lane("simulation", simulation),
+        *_in_lane("tests", *_list_latency_sensitive_parts(seed)),
+        *_in_lane("platforms", *_list_platform_parts(seed), sabotage, maintenance),
+        *_in_lane("idle", simulation),
     ]
