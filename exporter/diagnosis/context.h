@@ -127,9 +127,9 @@ void AdjustSeverities(const Context& context);
 
 // For a member whose record has `metrics_time_out`.
 inline constexpr const char* kLargeResponseAdvice =
-    "its network may be saturated or losing packets, perhaps only large packets, or its disk may "
-    "be slow; check the loss and the MTU with `ping -M do -s 1472`, then the link's load, and the "
-    "disk with `iostat -x 1`";
+    "its network may be saturated or losing packets, perhaps only large packets, or its CPU or "
+    "disk may be too slow; check the loss and the MTU with `ping -M do -s 1472`, the link's load, "
+    "the CPU with `top`, and the disk with `iostat -x 1`";
 
 std::string FormatCount(double count);      // "41"
 std::string FormatLatency(double seconds);  // "200 ms", "1.2 s"

@@ -147,7 +147,7 @@ TEST_F(Records, MissingEntriesOnALossyLinkAreNotBlamedOnTheMtu) {
   EXPECT_EQ(sent()[0].alert.likely_cause, Cause::kReadFails);
 }
 
-TEST_F(Records, MetricsThatBeginToTimeOutSuggestTheMtu) {
+TEST_F(Records, MetricsThatBeginToTimeOutSuggestTheNetworkCpuAndDisk) {
   testing::FailRead(view.endpoints[2]);
   view.began += kScrape;
   const std::string& url = view.endpoints[2].endpoint.url;
@@ -157,7 +157,7 @@ TEST_F(Records, MetricsThatBeginToTimeOutSuggestTheMtu) {
                              .is_at_client_port = true,
                              .was_connected = true});
   verdict = DiagnoseNow();
-  EXPECT_TRUE(HasParts(Find(Cause::kReadFails).advice.Format(), {"MTU"}));
+  EXPECT_TRUE(HasParts(Find(Cause::kReadFails).advice.Format(), {"MTU", "CPU", "disk"}));
   EXPECT_FALSE(HasParts(Find(Cause::kMetricsUnreadable).advice.Format(), {"member_metrics"}));
 }
 
