@@ -203,11 +203,11 @@ def _list_latency_sensitive_parts(seed: int) -> list[Part]:
             rf"{FULL} --rotate {seed} -- -R '^incidents\.'",
             files=_long("incidents", "campaign"),
         ),
-        _lab(
-            "incident-seeds",
-            "one fresh fault of each of the 16 kinds, judged by its notifications",
-            f"tests/run incidents --binary {STATIC} --seeds {seed}-{seed + 15}",
-            uses=("incidents", "campaign"),
+        _ctest(
+            "timed-tests",
+            "the campaign's fixed seeds, disasters and installers",
+            f"{FULL} -- -R '{TIMED_TESTS}'",
+            files=_long("campaign"),
         ),
         _lab(
             "campaign-seeds",
@@ -217,16 +217,17 @@ def _list_latency_sensitive_parts(seed: int) -> list[Part]:
             uses=("campaign",),
         ),
         _ctest(
-            "timed-tests",
-            "the campaign's fixed seeds, disasters and installers",
-            f"{FULL} -- -R '{TIMED_TESTS}'",
-            files=_long("campaign"),
-        ),
-        _ctest(
             "alerts",
             "real alerts, which must not report a slow etcd",
             rf"{FULL} --rotate {seed} -- -R '^integration\.alerts$'",
             files=(r"tests/integration/alerts_test\.py",),
+        ),
+        # Its 11 clusters need both cores, so it comes last, when the other lane is nearly done.
+        _lab(
+            "incident-seeds",
+            "one fresh fault of each of the 16 kinds, judged by its notifications",
+            f"tests/run incidents --binary {STATIC} --seeds {seed}-{seed + 15}",
+            uses=("incidents", "campaign"),
         ),
     ]
 
