@@ -48,7 +48,7 @@ constexpr auto kCauseTable = std::to_array<CauseEntry>({
     {Cause::kNoQuorum, "no_quorum", kRoot, kLasting, kQuotes, kListed, kAllCertificates},
     {Cause::kReadFails, "read_fails", kRoot, kLasting, kQuotes, kListed, kNothing,
      {5, "reads fail, and the cause is not known",
-      "check the disks and logs of this member and the leader, and the network between them"}},
+      "check the CPU, disks and logs of this member and the leader, and the network between them"}},
     {Cause::kNoNewConnections, "no_new_connections", kRoot, kLasting, kQuotes, kListed, kNothing,
      {7, "new connections are not accepted",
       "check its client port's firewall, and count its connections with `ss -tn sport = :2379`"}},

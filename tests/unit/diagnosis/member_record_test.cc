@@ -145,6 +145,7 @@ TEST_F(Records, MissingEntriesOnALossyLinkAreNotBlamedOnTheMtu) {
   StarveM3(2);
   ASSERT_EQ(ListSent(), "EtcdMemberNotWorking critical");
   EXPECT_EQ(sent()[0].alert.likely_cause, Cause::kReadFails);
+  EXPECT_TRUE(HasParts(sent()[0].alert.message.first_step, {"CPU", "disks", "network"}));
 }
 
 TEST_F(Records, MetricsThatBeginToTimeOutSuggestTheNetworkCpuAndDisk) {
