@@ -306,6 +306,14 @@ void AttributeToSlowLeader(const Context& context, const ObservedMember& observe
   finding.advice = "check the CPU and the network of " + finding.peer;
 }
 
+// Peers' probes do not touch the disk. The cause stays unknown, because nothing tells a starved
+// process from a slow link.
+void AddSlowProbes(const Context& context, const ObservedMember& observed, Finding& finding) {
+  if (finding.cause == Cause::kReadFails && HasSlowestLinks(context, observed.member) &&
+      IsSlowForAllPeers(context, observed))
+    finding.found += "; it also responds slowly to all peers, which suggests its CPU or network";
+}
+
 void AddHidden(const Context& context, const ObservedMember& observed) {
   const std::string why = "cannot be queried from here because it listens only on loopback";
   const MemberState state = observed.member.state;
@@ -351,6 +359,7 @@ void AddFailure(const Context& context, const ObservedMember& observed) {
   if (!by_metrics) by_metrics = ExplainBySlowDisk(context, observed);
   Finding finding = by_metrics ? *std::move(by_metrics) : ExplainByCalls(context, observed);
   AttributeToSlowLeader(context, observed, finding);
+  AddSlowProbes(context, observed, finding);
   finding.found = "is unhealthy: " + finding.found;
   const bool is_unexplained =
       finding.cause == Cause::kReadFails || finding.cause == Cause::kNoLeader;

@@ -127,7 +127,7 @@ TEST_F(Records, APageWithoutACauseStatesTheLagAndTheRoundTrips) {
   ASSERT_EQ(ListSent(), "EtcdMemberNotWorking critical");
   const AlertCandidate& alert = sent()[0].alert;
   EXPECT_EQ(alert.likely_cause, Cause::kReadFails);
-  EXPECT_TRUE(HasParts(alert.message.summary, {"2063 entries behind"}));
+  EXPECT_TRUE(HasParts(alert.message.summary, {"2063 entries behind", "its CPU or network"}));
   EXPECT_TRUE(HasParts(Join(alert.message.unusual, "; "),
                        {"m3 is 2100 entries behind", "m3 has peer round trips of 800 ms"}));
 }
@@ -159,6 +159,7 @@ TEST_F(Records, MetricsThatBeginToTimeOutSuggestTheNetworkCpuAndDisk) {
                              .was_connected = true});
   verdict = DiagnoseNow();
   EXPECT_TRUE(HasParts(Find(Cause::kReadFails).advice.Format(), {"MTU", "CPU", "disk"}));
+  EXPECT_FALSE(HasParts(Find(Cause::kReadFails).found, {"responds slowly"}));
   EXPECT_FALSE(HasParts(Find(Cause::kMetricsUnreadable).advice.Format(), {"member_metrics"}));
 }
 
