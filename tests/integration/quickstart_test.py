@@ -5,6 +5,7 @@ It is here that a real Prometheus scrapes, evaluates a rule and makes Alertmanag
 """
 
 import os
+import signal
 import subprocess
 import unittest
 from pathlib import Path
@@ -12,7 +13,7 @@ from pathlib import Path
 from harness.support import BINARY, ROOT, LabTest
 
 from lab import ports
-from lab.process import Process
+from lab.process import STOP_TIMEOUT, Process
 from lab.waiting import wait_until
 from lab.web import request
 
@@ -82,7 +83,9 @@ class Quickstart(LabTest):
         status, *others = suggestions
         self.assertIn("etcd-3", paste(f"{status.partition('#')[0]} || [ $? = 1 ]"))
         paste(*others)
-        self.assertEqual(0, demo.stop())
+        # The demo stops three servers and etcd in turn, and each may take STOP_TIMEOUT.
+        demo.signal(signal.SIGTERM)
+        self.assertEqual(0, demo.wait(4 * STOP_TIMEOUT))
 
     def assert_fits(self, output: str) -> None:
         """Paths are never wrapped, so this assumes a clone in a typical place."""
