@@ -83,6 +83,11 @@ def _in_lane(lane: str, *parts: Part) -> list[Part]:
     return [replace(part, lane=lane) for part in parts]
 
 
+def _renice_part(nice: int) -> str:
+    """Where Linux groups processes by session, `nice` counts only within the part."""
+    return f"[[ ! -w /proc/$$/autogroup ]] || echo {nice} >/proc/$$/autogroup"
+
+
 def _provide() -> Part:
     """Installs everything in advance, because the lanes would compete for apt's lock."""
     labs = ("kubernetes", "operator", "statefulset", "containers")
@@ -103,7 +108,10 @@ def _list_build_directory_parts(seed: int) -> list[Part]:
         _ctest(
             "integration",
             "real etcd, Prometheus and Alertmanager; one etcd version for most subjects",
-            f"{FULL} --rotate {seed} -- -R '{UNTIMED_INTEGRATION}'",
+            # The kubeadm nodes in the other lane have a share of the CPU each, and would leave a
+            # quarter of it. This gives the part about one core, which is enough for five tests.
+            _renice_part(-6),
+            f"CTEST_PARALLEL_LEVEL=5 {FULL} --rotate {seed} -- -R '{UNTIMED_INTEGRATION}'",
             files=(r"tests/integration/(\w+_test\.py|golden/)", *_long("sabotage")),
         ),
         _ctest(
@@ -263,10 +271,9 @@ def list_parts(seed: int) -> list[Part]:
     simulation = _ctest(
         "simulation",
         "fresh simulated years of the disk policy",
-        # It has no timeouts, so it gets only the CPU that the labs leave. Where Linux groups
-        # processes by session, a nice value counts only within the part.
+        # It has no timeouts, so it gets only the CPU that the labs leave.
         "renice 19 $$",
-        "[[ ! -w /proc/$$/autogroup ]] || echo 19 >/proc/$$/autogroup",
+        _renice_part(19),
         f"WARDEN_SEED={seed} WARDEN_YEARS=40 WARDEN_REPLICA_YEARS=4"
         " build/dev/tests/simulation_test",
         files=_long("simulation", "retention"),
