@@ -72,6 +72,7 @@ def _long(*labs: str) -> tuple[str, ...]:
 
 
 def _ctest(name: str, subject: str, *commands: str, files: tuple[str, ...]) -> Part:
+    """These parts configure or run build/dev, so they must not overlap each other."""
     return Part(name, subject, commands, files + CTEST_FILES, TOOLS)
 
 
@@ -81,11 +82,6 @@ def _lab(name: str, subject: str, *commands: str, uses: tuple[str, ...]) -> Part
 
 def _in_lane(lane: str, *parts: Part) -> list[Part]:
     return [replace(part, lane=lane) for part in parts]
-
-
-def _renice_part(nice: int) -> str:
-    """Where Linux groups processes by session, `nice` counts only within the part."""
-    return f"[[ ! -w /proc/$$/autogroup ]] || echo {nice} >/proc/$$/autogroup"
 
 
 def _provide() -> Part:
@@ -102,25 +98,8 @@ def _provide() -> Part:
     )
 
 
-def _list_build_directory_parts(seed: int) -> list[Part]:
-    """These configure or run build/dev, so they cannot overlap each other."""
+def _list_untimed_parts(seed: int) -> list[Part]:
     return [
-        _ctest(
-            "integration",
-            "real etcd, Prometheus and Alertmanager; one etcd version for most subjects",
-            # The kubeadm nodes in the other lane have a share of the CPU each, and would leave a
-            # quarter of it. This gives the part about one core, which is enough for five tests.
-            _renice_part(-6),
-            f"CTEST_PARALLEL_LEVEL=5 {FULL} --rotate {seed} -- -R '{UNTIMED_INTEGRATION}'",
-            files=(r"tests/integration/(\w+_test\.py|golden/)", *_long("sabotage")),
-        ),
-        _ctest(
-            "packages",
-            "the Debian package under systemd, the images and the chart",
-            rf"{FULL} --packaging -- -R '^deploy\.'",
-            f"WARDEN_BINARY={STATIC} tests/deploy/artefacts_test.py",
-            files=(r"tests/deploy/\w+_test\.py",),
-        ),
         _ctest(
             "tiers",
             "unit tests, rules, dashboards, the manual, released records and all remaining tests",
@@ -149,6 +128,13 @@ def _list_build_directory_parts(seed: int) -> list[Part]:
             "every rolling upgrade of etcd",
             f"{FULL} -- -R '^upgrades$'",
             files=_long("upgrades", "misconfigurations"),
+        ),
+        _ctest(
+            "simulation",
+            "fresh simulated years of the disk policy",
+            f"WARDEN_SEED={seed} WARDEN_YEARS=40 WARDEN_REPLICA_YEARS=4"
+            " build/dev/tests/simulation_test",
+            files=_long("simulation", "retention"),
         ),
     ]
 
@@ -241,6 +227,19 @@ def _list_latency_sensitive_parts(seed: int) -> list[Part]:
 
 
 def list_parts(seed: int) -> list[Part]:
+    integration = _ctest(
+        "integration",
+        "real etcd, Prometheus and Alertmanager; one etcd version for most subjects",
+        f"{FULL} --rotate {seed} -- -R '{UNTIMED_INTEGRATION}'",
+        files=(r"tests/integration/(\w+_test\.py|golden/)", *_long("sabotage")),
+    )
+    packages = _ctest(
+        "packages",
+        "the Debian package under systemd, the images and the chart",
+        rf"{FULL} --packaging -- -R '^deploy\.'",
+        f"WARDEN_BINARY={STATIC} tests/deploy/artefacts_test.py",
+        files=(r"tests/deploy/\w+_test\.py",),
+    )
     systems = Part(
         "systems",
         "the artefacts, installed and run on several systems",
@@ -268,24 +267,15 @@ def list_parts(seed: int) -> list[Part]:
         f"tests/run timelines --binary {DYNAMIC} --seed {seed} --count 12",
         uses=("timelines", "sabotage"),
     )
-    simulation = _ctest(
-        "simulation",
-        "fresh simulated years of the disk policy",
-        # It has no timeouts, so it gets only the CPU that the labs leave.
-        "renice 19 $$",
-        _renice_part(19),
-        f"WARDEN_SEED={seed} WARDEN_YEARS=40 WARDEN_REPLICA_YEARS=4"
-        " build/dev/tests/simulation_test",
-        files=_long("simulation", "retention"),
-    )
     return [
         BUILD,
         _provide(),
+        # It needs both cores. Beside the kubeadm nodes, either its tests or theirs time out.
+        integration,
         # These two lanes fill two cores. Beside a third, healthy members miss their heartbeats and
-        # commands time out. Each lane ends with its lightest parts, because the seeded and timed
-        # parts need spare CPU.
-        *_in_lane("tests", *_list_build_directory_parts(seed), timelines, systems),
+        # commands time out. Each kubeadm node gets its own share of the CPU, so their labs overlap
+        # parts that need little. The seeded and timed parts overlap labs that mostly wait.
+        *_in_lane("tests", packages, systems, timelines, *_list_untimed_parts(seed)),
         *_in_lane("tests", *_list_latency_sensitive_parts(seed)),
         *_in_lane("platforms", *_list_platform_parts(seed), sabotage, maintenance),
-        *_in_lane("idle", simulation),
     ]
