@@ -16,7 +16,7 @@ from harness.versions import VersionTest, for_every_minor
 # isort: split
 from lab import keys, ports
 from lab.loopback import Ports
-from lab.waiting import LabError
+from lab.waiting import LabError, wait_until
 
 # A request of etcdctl can add a raft entry, and each call takes its own time.
 VARYING = ("raftIndex", "raftAppliedIndex", "took", "RaftIndex", "RaftAppliedIndex", "Took")
@@ -46,6 +46,14 @@ class Etcdctl(VersionTest):
         for number in range(3):
             cls.cluster.etcdctl("put", f"key-{number}", "value")
         cls.flags = cls.cluster.client_flags(cls.cluster.endpoints[:1])
+        # Members record it a few seconds after they start. An earlier snapshot has 3.5's schema.
+        if cls.since("3.6"):
+            wait_until(cls.has_storage_version, 60, "every member has a storage version")
+
+    @classmethod
+    def has_storage_version(cls) -> bool:
+        statuses = cls.cluster.status().values()
+        return all(each.get("storageVersion", "").startswith(cls.minor) for each in statuses)
 
     def both(self, *words: str) -> tuple[str, str]:
         """The output of etcdctl, and ours with the flags before the command."""
