@@ -72,7 +72,7 @@ def _long(*labs: str) -> tuple[str, ...]:
 
 
 def _ctest(name: str, subject: str, *commands: str, files: tuple[str, ...]) -> Part:
-    """These parts configure or run build/dev, so they must not overlap each other."""
+    """Parts that configure build/dev must share a lane, so that they never overlap."""
     return Part(name, subject, commands, files + CTEST_FILES, TOOLS)
 
 
@@ -129,27 +129,21 @@ def _list_untimed_parts(seed: int) -> list[Part]:
             f"{FULL} -- -R '^upgrades$'",
             files=_long("upgrades", "misconfigurations"),
         ),
-        _ctest(
-            "simulation",
-            "fresh simulated years of the disk policy",
-            f"WARDEN_SEED={seed} WARDEN_YEARS=40 WARDEN_REPLICA_YEARS=4"
-            " build/dev/tests/simulation_test",
-            files=_long("simulation", "retention"),
-        ),
     ]
 
 
-def _list_platform_parts(seed: int) -> list[Part]:
-    def lab(name: str, subject: str, *runs: str) -> Part:
-        commands = [f"WARDEN_BINARY={STATIC} {run}" for run in runs]
-        # The nodes' disks take up to 6 GB, and are only of interest after a failure.
-        commands.append(
-            "rm -rf --one-file-system build/{containers,docker,statefulset}"
-            " build/kubernetes/{single-node,state,total-loss}"
-        )
-        files = ("tests/deploy/(kubernetes|workloads)/",)  # they import each other
-        return Part(name, subject, tuple(commands), files, (*TOOLS, "cgroups"))
+def _platform(name: str, subject: str, *runs: str) -> Part:
+    commands = [f"WARDEN_BINARY={STATIC} {run}" for run in runs]
+    # The nodes' disks take up to 6 GB, and are only of interest after a failure.
+    commands.append(
+        "rm -rf --one-file-system build/{containers,docker,statefulset}"
+        " build/kubernetes/{single-node,state,total-loss}"
+    )
+    files = ("tests/deploy/(kubernetes|workloads)/",)  # they import each other
+    return Part(name, subject, tuple(commands), files, (*TOOLS, "cgroups"))
 
+
+def _list_platform_parts(seed: int) -> list[Part]:
     sample = f"--sample 2 --seed {seed}"
     disasters = (
         ("`recover` on three kubeadm nodes", "tests/run kubernetes --only-recover"),
@@ -176,15 +170,16 @@ def _list_platform_parts(seed: int) -> list[Part]:
         ),
     )
     return [
-        lab(
+        _platform(
             "kubernetes",
             "installation, restore and replacement on three kubeadm nodes",
             "tests/run kubernetes",
         ),
-        lab("total-loss", "kubeadm control planes rebuilt from a bucket", "tests/run total-loss"),
-        lab("operator", "the chart under a real Prometheus Operator", "tests/run operator"),
-        lab("kubernetes-disasters", *disasters[seed % len(disasters)]),
-        lab("workloads", *workloads[seed % len(workloads)]),
+        _platform(
+            "total-loss", "kubeadm control planes rebuilt from a bucket", "tests/run total-loss"
+        ),
+        _platform("kubernetes-disasters", *disasters[seed % len(disasters)]),
+        _platform("workloads", *workloads[seed % len(workloads)]),
     ]
 
 
@@ -267,11 +262,25 @@ def list_parts(seed: int) -> list[Part]:
         f"tests/run timelines --binary {DYNAMIC} --seed {seed} --count 12",
         uses=("timelines", "sabotage"),
     )
+    simulation = _ctest(
+        "simulation",
+        "fresh simulated years of the disk policy",
+        # It has no timeouts, so it gets only the CPU that the integration tests leave. Where Linux
+        # groups processes by session, a nice value counts only within the part.
+        "renice 19 $$",
+        "[[ ! -w /proc/$$/autogroup ]] || echo 19 >/proc/$$/autogroup",
+        f"WARDEN_SEED={seed} WARDEN_YEARS=40 WARDEN_REPLICA_YEARS=4"
+        " build/dev/tests/simulation_test",
+        files=_long("simulation", "retention"),
+    )
     return [
         BUILD,
         _provide(),
-        # It needs both cores. Beside the kubeadm nodes, either its tests or theirs time out.
-        integration,
+        *_in_lane("tests", integration),
+        *_in_lane("idle", simulation),
+        # This short part runs alone to keep the integration tests and the kubeadm nodes apart.
+        # Side by side, one or the other times out.
+        _platform("operator", "the chart under a real Prometheus Operator", "tests/run operator"),
         # These two lanes fill two cores. Beside a third, healthy members miss their heartbeats and
         # commands time out. Each kubeadm node gets its own share of the CPU, so their labs overlap
         # parts that need little. The seeded and timed parts overlap labs that mostly wait.
