@@ -50,6 +50,7 @@ FORMER_PARTS = (
     ),
 )
 
+# It configures build/dev, so the parts that run it must never overlap.
 FULL = f"tests/run full --binary {STATIC}"
 CTEST_FILES = (
     "tests/checks/(allowed-skips|rotate|skips)",
@@ -72,7 +73,6 @@ def _long(*labs: str) -> tuple[str, ...]:
 
 
 def _ctest(name: str, subject: str, *commands: str, files: tuple[str, ...]) -> Part:
-    """Parts that configure build/dev must share a lane, so that they never overlap."""
     return Part(name, subject, commands, files + CTEST_FILES, TOOLS)
 
 
@@ -283,7 +283,7 @@ def list_parts(seed: int) -> list[Part]:
         _platform("operator", "the chart under a real Prometheus Operator", "tests/run operator"),
         # These two lanes fill two cores. Beside a third, healthy members miss their heartbeats and
         # commands time out. Each kubeadm node gets its own share of the CPU, so their labs overlap
-        # parts that need little. The seeded and timed parts overlap labs that mostly wait.
+        # parts that tolerate a slow host. The timed parts overlap labs that mostly wait.
         *_in_lane("tests", packages, systems, timelines, *_list_untimed_parts(seed)),
         *_in_lane("tests", *_list_latency_sensitive_parts(seed)),
         *_in_lane("platforms", *_list_platform_parts(seed), sabotage, maintenance),
