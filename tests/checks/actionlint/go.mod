@@ -1,6 +1,6 @@
 module etcd-warden.invalid/tests/checks/actionlint
 
-go 1.25.0
+go 1.27.0
 
 tool github.com/rhysd/actionlint/cmd/actionlint
 

@@ -1,6 +1,6 @@
 module etcd-warden.invalid/tests/lab/servers/operator
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/prometheus-operator/prometheus-operator/cmd/operator
 

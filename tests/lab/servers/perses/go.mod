@@ -1,6 +1,6 @@
 module etcd-warden.invalid/tests/lab/servers/perses
 
-go 1.26.5
+go 1.27.0
 
 tool (
 	github.com/perses/perses/cmd/percli

@@ -1,6 +1,6 @@
 module etcd-warden.invalid/tests/lab/servers/etcd/3.5.19
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	go.etcd.io/etcd/etcdutl/v3

@@ -1,6 +1,6 @@
 module etcd-warden.invalid/tests/lab/servers/kubernetes/cri-tools
 
-go 1.26.6
+go 1.27.0
 
 tool sigs.k8s.io/cri-tools/cmd/crictl
 
