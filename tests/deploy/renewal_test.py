@@ -95,9 +95,9 @@ class Renewal(unittest.TestCase):
         shutil.copy(stripped_binary(), self.machine.path("/root/etcd-warden"))
         # Unlike a release, a development build needs shared libraries.
         ldd = subprocess.run(["ldd", stripped_binary()], capture_output=True, check=False)
-        for library in re.findall(r"=> (/\S+)", ldd.stdout.decode()):
+        for name, library in re.findall(r"(\S+) => (/\S+)", ldd.stdout.decode()):
             if not self.machine.path(library).exists():
-                shutil.copy(library, self.machine.path(library))
+                shutil.copy(library, self.machine.path(f"/usr/lib/{name}"))
         self.machine.shell(
             f"/root/etcd-warden init {flags} --endpoints {ENDPOINT}"
             f" --cacert {PKI}/ca.crt --cert {CLIENT}.crt --key {CLIENT}.key"

@@ -29,7 +29,11 @@ def libraries(programs: Iterable[Path]) -> dict[str, Path]:
     said = subprocess.run(["ldd", *programs], capture_output=True, text=True, check=False).stdout
     if "statically linked" in said:  # a position-independent program still needs the loader
         said += run("ldd", "/bin/true")
-    return {each[1:]: Path(each) for each in re.findall(r"(/\S+) \(0x", said)}
+    # An image has no ld.so.cache, so a library from another directory must move to a default one.
+    return {
+        each[1:] if each.startswith(("/lib", "/usr/lib")) else f"lib/{Path(each).name}": Path(each)
+        for each in re.findall(r"(/\S+) \(0x", said)
+    }
 
 
 def write_image(
