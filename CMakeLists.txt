@@ -1,4 +1,6 @@
-cmake_minimum_required(VERSION 3.25)
+# The project targets CMake 4.4 and GCC 16. The released artefacts and images are built with Debian 12's own
+# CMake 3.25 and GCC 12, so those must keep working: see "Toolchain" in CONTRIBUTING.md.
+cmake_minimum_required(VERSION 3.25...4.4)
 project(etcd-warden VERSION 0.3.0 LANGUAGES C CXX)
 
 option(WARDEN_TESTS "Build the tests" ON)
@@ -19,7 +21,14 @@ endif()
 option(CMAKE_UNITY_BUILD "Compile the sources of a module together, which is several times faster" ON)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 40 CACHE STRING "Maximum number of sources that are compiled together")
 
-set(CMAKE_CXX_STANDARD 20)
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${WARDEN_MINIMUM_COMPILER}")
+  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} has version ${CMAKE_CXX_COMPILER_VERSION}, but this preset needs "
+                      "${WARDEN_MINIMUM_COMPILER}. Put a newer one in PATH, and delete ${PROJECT_BINARY_DIR}.")
+endif()
+
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # there are none, and the scan would prevent unity builds
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
@@ -39,6 +48,9 @@ if(WARDEN_HAS_GOLD AND CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT WARDEN_STATIC
   add_link_options(-fuse-ld=gold)
 endif()
 
+# Debian's Abseil includes <ciso646>, which libstdc++ answers with a #warning.
+add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-cpp>)
+
 # Warnings are for our own code; the generated and the third-party sources are built without them.
 add_library(warden_options INTERFACE)
 target_compile_options(warden_options INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor
@@ -48,6 +60,8 @@ target_compile_options(warden_options INTERFACE -Wall -Wextra -Wpedantic -Wshado
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ 12 is wrong about what std::function passes on, once it optimizes; the sanitizers know better.
   target_compile_options(warden_options INTERFACE -Wno-maybe-uninitialized)
+  # GCC 16 reports each initializer list in a branch of ?: as dangling.
+  target_compile_options(warden_options INTERFACE -Wno-dangling-pointer)
 endif()
 if(WARDEN_WARNINGS_ARE_ERRORS)
   target_compile_options(warden_options INTERFACE -Werror)

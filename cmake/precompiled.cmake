@@ -26,7 +26,7 @@ add_compile_options(-pthread)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   file(GLOB warden_pchs ${PROJECT_BINARY_DIR}/exporter/CMakeFiles/*/*.pch ${PROJECT_BINARY_DIR}/tests/*/CMakeFiles/*/*.pch)
   foreach(pch IN LISTS warden_pchs)
-    execute_process(COMMAND ${CMAKE_CXX_COMPILER} -cc1 -x c++ -std=c++20 -verify-pch ${pch}
+    execute_process(COMMAND ${CMAKE_CXX_COMPILER} -cc1 -x c++ -std=c++2b -verify-pch ${pch}
                     RESULT_VARIABLE is_stale ERROR_QUIET)
     if(is_stale OR ${CMAKE_CURRENT_LIST_FILE} IS_NEWER_THAN ${pch})
       file(REMOVE ${pch})

@@ -80,7 +80,7 @@ std::string TextAt(const ParsedJson& json, std::string_view path) {
   return value.is_string() ? value.get<std::string>() : "";
 }
 
-const ParsedJson& FindNamed(const ParsedJson& list, const std::string& name) {
+const ParsedJson& FindNamed(const ParsedJson& list, std::string_view name) {
   for (const ParsedJson& each : list) {
     if (TextAt(each, "name") == name) return each;
   }

@@ -46,7 +46,7 @@ const ParsedJson& At(const ParsedJson& json, std::string_view path);
 // Returns an empty string if the value is missing or is not a string.
 std::string TextAt(const ParsedJson& json, std::string_view path);
 // The element of the list that has this "name"; null if none has it.
-const ParsedJson& FindNamed(const ParsedJson& list, const std::string& name);
+const ParsedJson& FindNamed(const ParsedJson& list, std::string_view name);
 
 // Polls until `missing` returns an empty string. A kDeadlineExceeded error includes its last
 // result.
