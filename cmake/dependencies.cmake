@@ -49,11 +49,6 @@ warden_find_module(libmd4c-dev MD4C md4c)
 warden_find_module(libcrypt-dev CRYPT libxcrypt)
 if(WARDEN_TESTS)
   warden_find_package(libgtest-dev GTest)
-  # Prefer the Python of the system: deploy/dependencies installs the modules for it.
-  if(NOT DEFINED Python3_ROOT_DIR)
-    set(Python3_ROOT_DIR /usr)
-  endif()
-  warden_find_package(python3 Python3 3.11 COMPONENTS Interpreter)
 endif()
 
 if(warden_missing)
@@ -61,6 +56,20 @@ if(warden_missing)
   message(FATAL_ERROR "Build dependencies are missing or too old. On Debian and Ubuntu, run ./deploy/dependencies or:\n"
                       "  sudo apt-get install ${warden_missing}\n"
                       "Elsewhere, install the equivalent packages, or add their prefix to CMAKE_PREFIX_PATH.")
+endif()
+
+if(WARDEN_TESTS)
+  # This environment has the tests' libraries.
+  if(NOT DEFINED Python3_ROOT_DIR)
+    set(Python3_ROOT_DIR ${PROJECT_SOURCE_DIR}/build/python)
+  endif()
+  file(STRINGS ${PROJECT_SOURCE_DIR}/.python-version warden_python)
+  find_package(Python3 ${warden_python} COMPONENTS Interpreter QUIET)
+  # A release's build root has no such Python, and only compiles C++ tests.
+  if(NOT Python3_FOUND AND NOT WARDEN_STATIC)
+    message(FATAL_ERROR "The tests need Python ${warden_python}. Install it and run ./deploy/dependencies, or pass "
+                        "-DWARDEN_TESTS=OFF.")
+  endif()
 endif()
 
 if(NOT TARGET yaml-cpp::yaml-cpp) # before version 0.8

@@ -67,7 +67,8 @@ function(warden_add_test name)
     add_test(NAME ${name} CONFIGURATIONS OtherTier ${ARGN})
   endif()
   set_property(TEST ${name} PROPERTY TIMEOUT 2400) # without one, ctest would wait forever
-  set_property(TEST ${name} PROPERTY ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${warden_servers})
+  set_property(TEST ${name} PROPERTY ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${warden_servers}
+               PATH=path_list_prepend:${PROJECT_SOURCE_DIR}/build/python/bin)
 endfunction()
 
 # unittest succeeds if -k matches nothing, as it would after a rename.

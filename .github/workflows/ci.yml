@@ -15,7 +15,7 @@ jobs:
     timeout-minutes: 90
     container:
       # Debian 12 with Go and git. The linters are pinned to Debian 12's versions.
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       # The tests need network and mount namespaces, /dev/fuse, and a PID 1 that reaps orphans.
       options: --privileged --init
     env:
@@ -27,12 +27,13 @@ jobs:
           persist-credentials: false
       - name: Let root use the runner's checkout
         run: git config --system --add safe.directory '*'
+      - uses: ./.github/actions/toolchain
       - uses: ./.github/actions/caches
         with:
           name: ci
       - run: .ci/run
 
-  # The tests are compiled with Clang, but releases and plain CMake builds use GCC.
+  # The released artefacts are built with Debian 12's own GCC and CMake.
   gcc:
     runs-on: ubuntu-24.04
     timeout-minutes: 45

@@ -18,7 +18,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     container:
-      image: golang:1.26-bookworm # Debian 12 with git, and Go for rclone
+      image: golang:1.27-bookworm # Debian 12 with git, and Go for rclone
       options: --privileged --init # the build runs in chroots with their own mounts
     steps:
       - uses: actions/checkout@v6

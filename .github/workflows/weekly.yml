@@ -22,7 +22,7 @@ jobs:
     timeout-minutes: 350 # GitHub stops a job after six hours
     container:
       # See ci.yml.
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init
       volumes:
         - /usr/local/lib/android:/runner-android
@@ -38,6 +38,7 @@ jobs:
           persist-credentials: false
       - name: Let root use the runner's checkout
         run: git config --system --add safe.directory '*'
+      - uses: ./.github/actions/toolchain
       - uses: ./.github/actions/caches
         with:
           name: ${{ matrix.part }}
@@ -45,12 +46,7 @@ jobs:
       - if: matrix.part == 'full'
         uses: actions/setup-node@v6 # for the dashboard tools and Azurite
         with:
-          node-version: 20
-      - if: matrix.part == 'full' || matrix.part == 'grpc'
-        uses: mamba-org/setup-micromamba@v2 # for MinIO and gRPC
-        with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
+          node-version: 26
       - if: matrix.part == 'asan' || matrix.part == 'tsan'
         # Clang 14's sanitizers crash with the 32 bits of address randomization that Ubuntu uses.
         run: echo 28 >/proc/sys/vm/mmap_rnd_bits

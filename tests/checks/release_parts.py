@@ -21,7 +21,7 @@ class Part:
     incomplete: str = ""  # what exit code 3 means; if empty, it is a failure
     lane: str = ""  # the parts of a lane run in order; without one, a part runs alone
 
-    def may_overlap(self, other: "Part") -> bool:
+    def may_overlap(self, other: Part) -> bool:
         return bool(self.lane and other.lane) and self.lane != other.lane
 
 

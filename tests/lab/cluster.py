@@ -21,7 +21,7 @@ TOKEN = aging.TOKEN
 
 
 class Member:
-    def __init__(self, cluster: "Cluster", name: str, host_number: int) -> None:
+    def __init__(self, cluster: Cluster, name: str, host_number: int) -> None:
         self._cluster = cluster
         self._installer = cluster.installer
         self.name = name

@@ -66,7 +66,7 @@ class History:
             if revision not in self.changes
         ]
 
-    def fork(self, revision: int, at: float) -> "History":
+    def fork(self, revision: int, at: float) -> History:
         """The history of a cluster that was restored to this revision."""
         kept = {each: changes for each, changes in self.changes.items() if each <= revision}
         return History(at, revision, kept, [], self.origin, self.origin_state)

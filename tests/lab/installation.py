@@ -29,7 +29,7 @@ class Installation:
     encrypted: bool = False
 
     @classmethod
-    def choose(cls, seed: int, **given: Any) -> "Installation":
+    def choose(cls, seed: int, **given: Any) -> Installation:
         def pick(name: str, *options: Any) -> Any:
             # Each option has its own generator, so that a new option changes no other choice.
             return given.get(name, Random(f"{seed}/{name}").choice(options))

@@ -32,7 +32,7 @@ def missing_tools(tools: Sequence[str] = TOOLS) -> list[str]:
     return [name for name in tools if not shutil.which(name)]
 
 
-def missing_server(installation: "Installation") -> str | None:
+def missing_server(installation: Installation) -> str | None:
     """Says which of the servers that need Go to be built is missing."""
     if not all(path.exists() for path in etcd_programs(installation.version).values()):
         return f"no etcd {installation.version} is here: run tests/lab/servers/etcd/build"

@@ -50,7 +50,7 @@ class Report:
         file.write_text(json.dumps(vars(self), default=vars, indent=1))
 
     @classmethod
-    def load(cls, file: Path) -> "Report":
+    def load(cls, file: Path) -> Report:
         fields = json.loads(file.read_text())
         violations = [Violation(**each) for each in fields["violations"]]
         return cls(**fields | {"passed": Counter(fields["passed"]), "violations": violations})

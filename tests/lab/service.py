@@ -79,7 +79,7 @@ class Warden:
     def __repr__(self) -> str:
         return self.name
 
-    def set_up(self, *edits: Edit, like: "Warden | None" = None) -> Result:
+    def set_up(self, *edits: Edit, like: Warden | None = None) -> Result:
         """Runs `init`. With `like`, it shares that etcd-warden's manifest signing key."""
         cluster, installation = self._cluster, self._cluster.installation
         if like:

@@ -44,7 +44,7 @@ class Disaster(Scenario):
     name: str = ""  # of a fixed disaster
 
     @classmethod
-    def choose(cls, seed: int) -> "Disaster":
+    def choose(cls, seed: int) -> Disaster:
         random = Random(f"{seed}/disaster")
         own = [name for name, each in INSTALLERS.items() if not each.is_distribution]
         installer = random.choices(own, [INSTALLERS[each].weight for each in own])[0]

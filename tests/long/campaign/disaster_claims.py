@@ -18,7 +18,7 @@ def _await_revision(member: Member) -> int:
     return wait_until(member.connect().revision, START_LIMIT, f"{member} answers")
 
 
-def _check_data(play: "Play", way: str) -> bool:
+def _check_data(play: Play, way: str) -> bool:
     """Returns whether the cluster has what was promised, so that further checks make sense."""
     judge, left = play.judge, [each for each in play.cluster.members if each not in play.gone]
     kept, revision = play.kept or play.newest, _await_revision(left[0])
@@ -53,7 +53,7 @@ def _check_data(play: "Play", way: str) -> bool:
     return True
 
 
-def _check_host(play: "Play", member: Member) -> None:
+def _check_host(play: Play, member: Member) -> None:
     def find_left_over() -> str:
         names = ("-path", "*recover/work", "-o", "-name", "etcd-warden.*")
         return member.machine.run("find", "/var/lib", *names).out
@@ -68,7 +68,7 @@ def _check_host(play: "Play", member: Member) -> None:
         play.judge("nothing-deleted", None if is_kept else f"{member} lost its old data")
 
 
-def _check_undo(play: "Play") -> None:
+def _check_undo(play: Play) -> None:
     result = play.type("--undo")
     play.judge("undo", None if result.code == 0 else str(result))
     expected = play.witness.state(play.witness.history, play.newest)
@@ -77,7 +77,7 @@ def _check_undo(play: "Play") -> None:
         play.judge("undo", describe_difference(expected, member.connect().state(play.newest)))
 
 
-def _check_undo_after_cleanup(play: "Play") -> None:
+def _check_undo_after_cleanup(play: Play) -> None:
     """Without the old data, an undo must be refused, and the cluster must keep working."""
     members = [each for each in play.cluster.members if each not in play.gone]
     deleted = "".join(
@@ -97,7 +97,7 @@ def _check_undo_after_cleanup(play: "Play") -> None:
     play.judge("no-harm", wrong and f"an undo after the cleanup ends with {result}; {wrong}")
 
 
-def _check_returning_hosts(play: "Play") -> None:
+def _check_returning_hosts(play: Play) -> None:
     """The machines that were gone come back with their old data, and join."""
     returned, play.gone = play.gone, []
     for member in returned:
@@ -114,7 +114,7 @@ def _check_returning_hosts(play: "Play") -> None:
         play.judge("return", None if "kvs" in found else f"{member} has old data")
 
 
-def _check_other_commands(play: "Play") -> None:
+def _check_other_commands(play: Play) -> None:
     """The other commands that use ssh, an unknown host key, and two operators at once."""
     judge, warden, (first, second, _) = play.judge, play.warden, play.cluster.members
 
@@ -149,7 +149,7 @@ def _check_other_commands(play: "Play") -> None:
     judge("one-operator", None if is_correct else ", ".join(map(str, results)))
 
 
-def check_all(play: "Play", way: str) -> None:
+def check_all(play: Play, way: str) -> None:
     disaster = play.disaster
     play.world.report.passed[f"way-{way}"] += 1
     play.state_flags = []

@@ -40,7 +40,7 @@ WAL_DAMAGES = {"log-damaged", "log-lost"}
 
 
 class Play:
-    def __init__(self, disaster: "Disaster", report: Report) -> None:
+    def __init__(self, disaster: Disaster, report: Report) -> None:
         self.disaster = disaster
         self.world = world = World(disaster.installation, report, disaster.seed)
         self.cluster, self.witness, self.warden = world.cluster, world.witness, world.wardens[0]

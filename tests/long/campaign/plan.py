@@ -34,7 +34,7 @@ class Plan(Scenario):
         return f"--campaign --seed {self.seed}" if self == self.choose(self.seed) else ""
 
     @classmethod
-    def choose(cls, seed: int) -> "Plan":
+    def choose(cls, seed: int) -> Plan:
         installation = Installation.choose(seed)
         count = Random(f"{seed}/steps").randint(2, 4)
         steps = (_step(f"{seed}/{n}", installation, n == count - 1) for n in range(count))
@@ -50,7 +50,7 @@ class Plan(Scenario):
         return "\n".join([f"  installation: {self.installation}", *steps])
 
 
-def _shuffled(key: str, weights: Mapping[Kind, float]) -> Iterator[tuple[Kind, Random]]:
+def _shuffled[Kind: type](key: str, weights: Mapping[Kind, float]) -> Iterator[tuple[Kind, Random]]:
     """The kinds in a weighted random order, each with a generator for its details.
 
     Each kind draws its own lot. So a new kind changes only the steps for which it is chosen.

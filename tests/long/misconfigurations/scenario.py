@@ -58,7 +58,7 @@ class Misconfiguration(Scenario):
         )
 
     @classmethod
-    def choose(cls, name: str, seed: int) -> "Misconfiguration":
+    def choose(cls, name: str, seed: int) -> Misconfiguration:
         change, random = ALL_CHANGES[name], Random(f"{seed}/{name}")
         installations = [
             Installation(version=version, installer=installer, tls=tls, destination="none")

@@ -42,7 +42,7 @@ class Selector:
     def is_latest(self) -> bool:
         return self == Selector()
 
-    def amend(self, flags: str) -> "Selector":
+    def amend(self, flags: str) -> Selector:
         """Adds a printed choice to this selector, as a user would to the command line."""
         # A command that takes its source as an argument leaves out --from.
         words = shlex.split(flags if flags.startswith("--") else f"--from {flags}")

@@ -25,18 +25,18 @@ class ClusterKeys:
     encryption_secret: bytes
 
     @classmethod
-    def generate(cls) -> "ClusterKeys":
+    def generate(cls) -> ClusterKeys:
         request = ["openssl", "req", "-x509", "-noenc", "-days", "365", "-subj", "/CN=kubernetes"]
         request += ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-keyout", "-"]
         key, marker, rest = run(*request).partition("-----BEGIN CERTIFICATE")
         secret = secrets.token_bytes(AES_KEY_BYTES)
         return cls(marker + rest, key, secrets.token_hex(16), 1, secret)
 
-    def rotate_encryption_key(self) -> "ClusterKeys":
+    def rotate_encryption_key(self) -> ClusterKeys:
         number, secret = self.encryption_number + 1, secrets.token_bytes(AES_KEY_BYTES)
         return replace(self, encryption_number=number, encryption_secret=secret)
 
-    def render_files(self, *also_readable: "ClusterKeys") -> dict[Path, str]:
+    def render_files(self, *also_readable: ClusterKeys) -> dict[Path, str]:
         entries = [each._encryption_entry() for each in (self, *also_readable)]
         config = {
             "apiVersion": "apiserver.config.k8s.io/v1",

@@ -27,7 +27,7 @@ class Plot:
     events: tuple[Event, ...]
 
     @classmethod
-    def choose(cls, seed: int) -> "Plot":
+    def choose(cls, seed: int) -> Plot:
         random = Random(f"{seed}/plot")
         # Eight consecutive seeds have every event.
         first = list(Event)[seed % len(Event)]

@@ -19,7 +19,7 @@ class State:
     def __repr__(self) -> str:
         return self.name
 
-    def precedes(self, other: "State") -> bool:
+    def precedes(self, other: State) -> bool:
         """Whether `other` is this state, or was written on top of it."""
         return select_story_keys(self.data) <= select_story_keys(other.data)
 
