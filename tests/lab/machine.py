@@ -41,13 +41,21 @@ class Result:
         return f"exit code {self.code}" + (f": {lines[-1]}" if self.code and lines else "")
 
 
+def _create_memfd() -> int:
+    """Portable builds of Python lack os.memfd_create."""
+    descriptor = _libc.memfd_create(b"job", 1)  # MFD_CLOEXEC
+    if descriptor < 0:
+        raise OSError(ctypes.get_errno(), "memfd_create")
+    return descriptor
+
+
 class Job:
     """A running command. Its output goes to the log when it ends."""
 
     def __init__(self, title: str, argv: Argv, log: Path, text: str = "") -> None:
         self._title = f"{time.time():.3f} {title}"
         self._log = log
-        self._files = [os.fdopen(os.memfd_create("job"), "w+b") for _ in range(3)]
+        self._files = [os.fdopen(_create_memfd(), "w+b") for _ in range(3)]
         given, out, err = self._files
         given.write(text.encode())
         given.seek(0)

@@ -77,7 +77,8 @@ class _Server:
     def __init__(self, rate: str) -> None:
         self._rate = os.open(rate, os.O_RDONLY)
         self._idle_at = 0.0
-        self._image = os.memfd_create("disk")
+        # Portable builds of Python lack os.memfd_create. After a failure, ftruncate raises.
+        self._image = ctypes.CDLL(None).memfd_create(b"disk", 0)
         os.ftruncate(self._image, SIZE)
 
     def _transfer(self, opcode: int, body: bytes) -> bytes:
