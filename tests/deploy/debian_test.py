@@ -61,6 +61,15 @@ class Package(unittest.TestCase):
         )  # fmt: skip
         self.assertEqual((0, ""), (done.returncode, done.stdout))
 
+    def test_a_binary_for_a_newer_libstdcxx_is_refused(self) -> None:
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        newer = directory / "etcd-warden"
+        # Any dynamically linked C++ program will do; the tested binary may be static.
+        original = Path("/usr/bin/apt-get").read_bytes()
+        newer.write_bytes(re.sub(rb"GLIBCXX_3\.4\.\d\d", b"GLIBCXX_3.4.99", original))
+        with self.assertRaisesRegex(LabError, "needs GLIBCXX_3.4.99.*deploy/release/build"):
+            build_package(directory, "1.0.0", binary=newer)
+
     def test_it_brings_everything(self) -> None:
         listing = run("dpkg-deb", "--contents", package())
         files = {line.split()[5][1:] for line in listing.splitlines()}

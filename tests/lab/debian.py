@@ -46,11 +46,14 @@ def build_package(
     directory: Path, version: str, source: Path = ROOT, binary: Path | None = None
 ) -> Path:
     """Like deploy/debian/build, but with the fastest compression."""
+    variables = {"DPKG_DEB_COMPRESSOR_TYPE": "gzip", "DPKG_DEB_COMPRESSOR_LEVEL": "1"}
+    if source != ROOT:  # older scripts fail if a newer compiler's libstdc++ is found first
+        variables["LD_LIBRARY_PATH"] = f"/usr/lib/{os.uname().machine}-linux-gnu"
     done = subprocess.run(
         [source / "deploy" / "debian" / "build", "--binary", binary or stripped_binary(),
          "--version", version, "--output", directory],
         capture_output=True, text=True, check=False,
-        env=os.environ | {"DPKG_DEB_COMPRESSOR_TYPE": "gzip", "DPKG_DEB_COMPRESSOR_LEVEL": "1"},
+        env=os.environ | variables,
     )  # fmt: skip
     if done.returncode != 0:
         raise LabError(done.stderr)
