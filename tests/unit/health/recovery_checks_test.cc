@@ -201,6 +201,23 @@ TEST(RecoveryChecks, CredentialsThatCanOnlyListLeaveTheDestinationUnchecked) {
   EXPECT_NE(check.next_step.Format().find("credentials that can read"), std::string::npos);
 }
 
+// The daemon keeps its last result while later probes fail, for example after `recover --undo`.
+TEST(RecoveryChecks, AProbeThatHasMissedACopyExpiresAfterAnHour) {
+  Installation installation;
+  OffsiteProbe& probe = installation.protection.probes["s3"];
+  probe.newest_copy = "an-earlier-copy";
+  probe.probed = kNow - std::chrono::minutes(59);
+  EXPECT_EQ(installation.Assess()[CheckId::kOffsite].state, CheckState::kVerified);
+
+  probe.probed = kNow - std::chrono::minutes(61);
+  EXPECT_EQ(installation.Assess()[CheckId::kOffsite].state, CheckState::kNotChecked);
+  EXPECT_FALSE(installation.Assess().rpo().has_value());
+
+  // Without a daemon, nothing probes between two uploads.
+  probe.newest_copy = installation.copies.backups.front().id;
+  EXPECT_EQ(installation.Assess()[CheckId::kOffsite].state, CheckState::kVerified);
+}
+
 TEST(RecoveryChecks, EachChangeAffectsItsCheck) {
   for (const std::vector<Change>& changes : {ListFailures(), ListUnknowns()}) {
     for (const Change& change : changes) {
