@@ -11,7 +11,7 @@ from harness.services import enter_namespaces, systemctl
 from harness.support import cluster_section, etcd_release, write_config
 from recover_repairs_test import RepairTest
 
-from lab.loopback import Ports
+from lab.loopback import EtcdMember, Ports
 
 
 class StaleMember(RepairTest):
@@ -26,13 +26,13 @@ class StaleMember(RepairTest):
         for member in cluster.members:
             self.install(member)
             systemctl("start", member)
-        self.put(cluster, "/before", self.stale)
+        self.put_through_each("/before", cluster.members)
         snapshot = cluster.directory / "snapshot.db"
         cluster.etcdctl("snapshot", "save", str(snapshot), endpoints=[self.stale.client_url])
         self.flags = cluster.client_flags([each.client_url for each in self.survivors])
         # A member that is only down is not stale.
         systemctl("stop", self.stale)
-        self.put(cluster, "/before", self.survivors[0])
+        self.put_through_each("/before", self.survivors)
         self.warden("member", "remove", self.stale.name, "--dry-run", *self.flags)
 
         self.kill(cluster)
@@ -49,8 +49,13 @@ class StaleMember(RepairTest):
                 ),
             )
             systemctl("start", member)
-        self.put(cluster, "/after", self.survivors[0])
+        self.put_through_each("/after", self.survivors)
         self.keys = self.read_keys()
+
+    def put_through_each(self, key: str, members: list[EtcdMember]) -> None:
+        """A starting member votes, and can even lead, before it serves clients."""
+        for member in members:
+            self.put(self.cluster, key, member)
 
     def read_keys(self) -> set[str]:
         words = ("get", "", "--prefix", "--keys-only")
