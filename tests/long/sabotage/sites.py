@@ -99,6 +99,9 @@ class Site:
         self.scrape()
 
     def _is_protected(self) -> bool:
+        # The daemon collects sealed files every ten seconds, which can be after its first drill.
+        if self.node and not self.destination.files("files/*"):
+            return False
         names = ("backup_copy_stored", "archive_copy_up", "drill_last_result")
         return not self.has_backups or self._are_set(*names)
 
