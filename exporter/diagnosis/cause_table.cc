@@ -66,7 +66,7 @@ constexpr auto kCauseTable = std::to_array<CauseEntry>({
      {10, "a disk is slow",
       "check for I/O contention with `iostat -x 1`; etcd needs fsync latency below 10 ms"}},
     {Cause::kLinkCut, "link_cut", kRoot, kFollowsRestart, kQuotes, kListed, kAllCertificates,
-     {13, "the peer network is partitioned",
+     {13, "the peer network is congested or partitioned",
       "check the network and the firewalls for the peer port in both directions, and the peer "
       "certificates"}},
     {Cause::kLinkSlow, "link_slow", kSymptom, kFollowsRestart, kFigures, kListed, kNothing,

@@ -1,7 +1,9 @@
 """The judge of the seeded faults must tell right notifications from wrong ones."""
 
+import json
 import unittest
 
+from lab import ROOT
 from long.incidents.verdicts import Verdict, judge
 
 ELECTIONS = "etcd cluster prod has frequent leader elections"
@@ -60,6 +62,14 @@ class VerdictsTest(unittest.TestCase):
         text = (AT_RISK, "m3 is unhealthy: its link to m2 is down.")
         self.assertFalse(_judge("flapping-link", text).false_causes)
         self.assertTrue(_judge("kill", text).false_causes)
+
+    def test_the_reason_for_a_lost_connection_fits_both_of_its_causes(self) -> None:
+        """etcd also drops the connection to a peer if the link is merely saturated."""
+        causes = json.loads((ROOT / "alerts" / "diagnosis.json").read_text())["causes"]
+        text = (f"{AT_RISK}: {causes['link_cut']['words']}", "")
+        for kind in ("thin-link", "partition"):
+            with self.subTest(kind):
+                self.assertFalse(_judge(kind, text).false_causes)
 
     def test_silence_counts_only_if_clients_felt_the_fault(self) -> None:
         self.assertTrue(_judge("kill").is_counted)
