@@ -16,6 +16,13 @@
 namespace warden::diagnosis {
 namespace {
 
+// The finding about elections names the flapping member, and its alert has no delay. But that alert
+// is only a warning, so a page for the failing calls would name whichever member served them.
+bool IsReportedWithElections(const Verdict& verdict) {
+  return verdict.Has(Cause::kElections) &&
+         std::ranges::count(verdict.findings, alerts::kGrpcErrorsHigh, &Finding::alert) == 0;
+}
+
 void CheckStability(const Context& context, const ObservedMember& observed) {
   const MemberRecord& record = observed.member.record;
   const auto is_frequent = [&](const std::vector<SteadyTime>& times, std::ptrdiff_t explained) {
@@ -30,8 +37,7 @@ void CheckStability(const Context& context, const ObservedMember& observed) {
                  .advice = FirstStepFor(Cause::kRestarts),
                  .alert = alerts::kMemberRestarting});
   } else if (is_frequent(record.outages, std::ssize(record.restarts)) &&
-             !context.verdict.Has(Cause::kElections)) {
-    // The finding about elections names this member, and its alert has no delay.
+             !IsReportedWithElections(context.verdict)) {
     context.Add(observed,
                 {.cause = Cause::kFlapping,
                  .found = "has dropped out " + std::to_string(record.outages.size()) + within,

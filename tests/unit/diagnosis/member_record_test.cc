@@ -178,6 +178,23 @@ TEST_F(Records, ElectionsNameTheFlappingMemberAndNotTheLeader) {
   EXPECT_FALSE(HasParts(message.summary + message.first_step, {"m1"}));
 }
 
+TEST_F(Records, CallsThatFailInElectionsPageForTheFlappingMember) {
+  etcd::CallMetrics& calls = pages[1].calls["Range"];
+  Run(5 * kOneMinute, [&] { calls.all += 100; });
+  const auto serve = [&] { calls = {.all = calls.all + 100, .failed = calls.failed + 10}; };
+  for (std::uint64_t term = 100; term < 130; ++term) {
+    Stop(2);
+    Run(kScrape, serve);
+    StartAll();
+    StartTerm(term);
+    Run(kScrape, serve);
+  }
+  ASSERT_EQ(ListSent(), "EtcdFrequentLeaderChanges warning, EtcdMemberAtRisk critical");
+  const AlertCandidate& page = sent()[1].alert;
+  EXPECT_EQ(page.member, "m3");
+  EXPECT_TRUE(HasParts(page.message.evidence, {"m2", "Range calls"}));
+}
+
 TEST_F(Records, AFlappingMemberIsReportedWithoutElections) {
   for (int round = 0; round < 20; ++round) {
     Stop(2);
