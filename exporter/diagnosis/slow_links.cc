@@ -102,6 +102,28 @@ std::vector<SlowLink> ListSlowLinks(const Context& context) {
   return links;
 }
 
+bool HasFarMoreSlowRequests(const Context& context, const ObservedMember& observed,
+                            const ObservedMember& other) {
+  if (observed.metrics() == nullptr || other.metrics() == nullptr) return false;
+  const std::optional<Interval> own = observed.readings->Window();
+  const std::optional<Interval> others = other.readings->Window();
+  return own && others && HaveClientsSuffered(context, *own) &&
+         own->Rate(&etcd::MemberMetrics::slow_requests) >
+             kUnusualFactor * others->Rate(&etcd::MemberMetrics::slow_requests);
+}
+
+// A single link does not say which end is slow, but the requests through the members can.
+const ObservedMember* FindSlowEnd(const Context& context, const SlowLink& link) {
+  const auto had_slow_read = [&](const ObservedMember& each) { return HadSlowRead(context, each); };
+  if (std::ranges::count_if(context.members, had_slow_read) == 1) {
+    const ObservedMember& slow = *std::ranges::find_if(context.members, had_slow_read);
+    return link.Has(slow) ? &slow : nullptr;
+  }
+  // An overloaded leader slows down the reads through every member.
+  if (HasFarMoreSlowRequests(context, *link.to, *link.from)) return link.to;
+  return HasFarMoreSlowRequests(context, *link.from, *link.to) ? link.from : nullptr;
+}
+
 // Returns the member that all slow links share, or whose links are all much slower than the others.
 // One slow probe is enough to mark a link, so an unrelated link can be among them.
 const ObservedMember* FindCulprit(const Context& context, const std::vector<SlowLink>& links) {
@@ -111,12 +133,7 @@ const ObservedMember* FindCulprit(const Context& context, const std::vector<Slow
     if (count > 1 && count == std::ssize(links)) return &observed;
     if (count > 0 && HasSlowestLinks(context, observed.member)) return &observed;
   }
-  // A single link does not say which end is slow, but the reads through the members can.
-  const auto had_slow_read = [&](const ObservedMember& each) { return HadSlowRead(context, each); };
-  if (links.size() != 1 || std::ranges::count_if(context.members, had_slow_read) != 1)
-    return nullptr;
-  const ObservedMember& slow = *std::ranges::find_if(context.members, had_slow_read);
-  return links.front().Has(slow) ? &slow : nullptr;
+  return links.size() == 1 ? FindSlowEnd(context, links.front()) : nullptr;
 }
 
 // Whether any probe from `from` to `to` was slow, within all available readings.

@@ -268,6 +268,18 @@ TEST_F(Records, ASingleSlowLinkIsReportedOnTheEndWithSlowReads) {
   EXPECT_EQ(Find(Cause::kLinkSlow).member, "m3");
 }
 
+TEST_F(Records, AFollowerIsNotBlamedForItsSlowLinkToAnOverloadedLeader) {
+  for (etcd::EndpointView& each : view.endpoints) each.read->duration = Milliseconds(500);
+  Run(15 * kOneMinute, [&] {
+    etcd::Durations& trips = pages[2].peers[kMemberIds[1]].round_trips;
+    trips = {trips.count + 1, trips.seconds + 0.2, trips.slow + 1};
+    pages[0].slow_requests += 100;
+    pages[2].slow_requests += 1;
+  });
+  ASSERT_EQ(ListSent(), "EtcdPeerRoundTripSlow warning");
+  EXPECT_EQ(sent()[0].alert.member, "m1");
+}
+
 TEST_F(Records, SlowCommitsAreANoteUntilClientsFeelThem) {
   const auto compact = [&] {
     pages[0].commits.slow += 1;
