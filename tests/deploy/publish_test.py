@@ -113,6 +113,7 @@ class PublishTest(unittest.TestCase):
             f"--repository {HOMEPAGE} --tag {TAG}": "OWNER/NAME",
             f"--repository {REPOSITORY} --tag {TAG}-rc.1": "CMakeLists.txt",
             f"--repository {REPOSITORY} --tag {TAG}": "HEAD",
+            "--commit no-such-commit": "git log",
         }.items():
             self.shell(f"deploy/release/build {flags}", error)
 
