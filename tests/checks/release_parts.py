@@ -3,9 +3,13 @@
 from dataclasses import dataclass, replace
 
 ARTEFACTS = "build/release/artefacts"
+# The artefacts for this host's architecture come first, so that the tests need not wait for the
+# cross compiler.
+NATIVE = "build/release/native"
 STATIC = "build/release/static/etcd-warden"
 # A copy, because another lane may relink build/dev while a lab runs the binary.
 DYNAMIC = "build/release/dynamic/etcd-warden"
+IDLE = "idle"  # the lane whose parts get only the CPU that the others leave
 
 
 @dataclass(frozen=True)
@@ -20,21 +24,39 @@ class Part:
     uses_artefacts: bool = True
     incomplete: str = ""  # what exit code 3 means; if empty, it is a failure
     lane: str = ""  # the parts of a lane run in order; without one, a part runs alone
+    after: str = ""  # an earlier part of another lane that must end first
 
     def may_overlap(self, other: Part) -> bool:
-        return bool(self.lane and other.lane) and self.lane != other.lane
+        if self.lane == other.lane or self.after == other.name:
+            return False
+        if IDLE in (self.lane, other.lane):
+            return self.uses_artefacts and other.uses_artefacts
+        return bool(self.lane and other.lane)
 
 
+def _extract_binary(directory: str) -> str:
+    archive = f"{directory}/*.linux-$(dpkg --print-architecture).tar.gz"
+    return f"tar -xzOf {archive} --wildcards --no-wildcards-match-slash '*/etcd-warden'"
+
+
+def _renice(niceness: int) -> tuple[str, ...]:
+    """Where Linux groups processes by session, a nice value counts only within the part."""
+    autogroup = "/proc/$$/autogroup"
+    return f"renice {niceness} $$", f"[[ ! -w {autogroup} ]] || echo {niceness} >{autogroup}"
+
+
+# The binary contains its commit, and a test may have been fixed since it was built.
+BUILD_ALL = f'deploy/release/build --commit "$(cat {STATIC}.commit)"'
 BUILD = Part(
     "artefacts",
-    "the static binary, packages and image for amd64 and arm64",
+    "the static binary, packages and image for this host's architecture",
     (
         "deploy/dependencies",
-        "deploy/release/build",
+        f"deploy/release/build --architecture $(dpkg --print-architecture) --output {NATIVE}",
         f"mkdir -p $(dirname {STATIC})",
-        f"tar -xzOf {ARTEFACTS}/*.linux-$(dpkg --print-architecture).tar.gz"
-        f" --wildcards --no-wildcards-match-slash '*/etcd-warden' >{STATIC}",
+        f"{_extract_binary(NATIVE)} >{STATIC}",
         f"chmod 755 {STATIC}",
+        f"git -c safe.directory='*' rev-parse HEAD >{STATIC}.commit",
     ),
     # The part `systems` compiles these tests for arm64, from this part's copy of the source.
     ("tests/unit/(bbolt|mvcc|snapshot)/",),
@@ -84,16 +106,27 @@ def _in_lane(lane: str, *parts: Part) -> list[Part]:
     return [replace(part, lane=lane) for part in parts]
 
 
-def _provide() -> Part:
+def _install() -> Part:
     """Installs everything in advance, because the lanes would compete for apt's lock."""
+    return _ctest(
+        "servers",
+        "the system packages, and the servers of the labs",
+        "deploy/dependencies --lint --full --packaging --containers",
+        "command -v htpasswd || apt-get install --yes --no-install-recommends apache2-utils",
+        f"WARDEN_BINARY={STATIC} tests/run maintenance --build-only",
+        files=(),
+    )
+
+
+def _build_tests() -> Part:
     labs = ("kubernetes", "operator", "statefulset", "containers")
     return _ctest(
         "test-build",
-        "the unit tests, the development binary and the test servers",
+        "the unit tests, the development binary, Kubernetes and the other test servers",
+        *_renice(10),  # below the lab that runs beside it, and above the idle lane
         f"{FULL} --packaging --build-only",
         f"install -D build/dev/etcd-warden {DYNAMIC}",
         *(f"WARDEN_BINARY={STATIC} tests/run {lab} --build-only" for lab in labs),
-        "command -v htpasswd || apt-get install --yes --no-install-recommends apache2-utils",
         files=(),
     )
 
@@ -232,14 +265,24 @@ def list_parts(seed: int) -> list[Part]:
         "packages",
         "the Debian package under systemd, the images and the chart",
         rf"{FULL} --packaging -- -R '^deploy\.'",
-        f"WARDEN_BINARY={STATIC} tests/deploy/artefacts_test.py",
         files=(r"tests/deploy/\w+_test\.py",),
+    )
+    cross_build = Part(
+        "cross-build",
+        "compiles for the other architecture in advance",
+        (*_renice(19), BUILD_ALL),
+        needs=("root", "go"),
     )
     systems = Part(
         "systems",
-        "the artefacts, installed and run on several systems",
-        ("deploy/release/check",),
-        ("deploy/release/(check|emulation)",),
+        "the artefacts for both architectures, installed and run on several systems",
+        (
+            BUILD_ALL,  # waits for `cross-build`, and then only packs
+            f"{_extract_binary(ARTEFACTS)} | cmp - {STATIC}",
+            f"WARDEN_BINARY={STATIC} tests/deploy/artefacts_test.py",
+            "deploy/release/check",
+        ),
+        ("deploy/release/(check|emulation)", r"tests/deploy/\w+_test\.py"),
         ("root",),
         incomplete="the packages of a system could not be fetched; the other systems have passed",
     )
@@ -265,26 +308,26 @@ def list_parts(seed: int) -> list[Part]:
     simulation = _ctest(
         "simulation",
         "fresh simulated years of the disk policy",
-        # It has no timeouts, so it gets only the CPU that the integration tests leave. Where Linux
-        # groups processes by session, a nice value counts only within the part.
-        "renice 19 $$",
-        "[[ ! -w /proc/$$/autogroup ]] || echo 19 >/proc/$$/autogroup",
+        *_renice(19),  # it has no timeouts
         f"WARDEN_SEED={seed} WARDEN_YEARS=40 WARDEN_REPLICA_YEARS=4"
         " build/dev/tests/simulation_test",
         files=_long("simulation", "retention"),
     )
+    *kubeadm_labs, workloads = _list_platform_parts(seed)
     return [
         BUILD,
-        _provide(),
-        *_in_lane("tests", integration),
-        *_in_lane("idle", simulation),
-        # This short part runs alone to keep the integration tests and the kubeadm nodes apart.
-        # Side by side, one or the other times out.
+        *_in_lane(IDLE, cross_build),
+        _install(),
+        # A first run compiles while this lab waits.
+        *_in_lane("platforms", maintenance),
+        *_in_lane("tests", _build_tests()),
+        *_in_lane(IDLE, replace(simulation, after="test-build")),
+        integration,  # beside the kubeadm nodes, one or the other times out
         _platform("operator", "the chart under a real Prometheus Operator", "tests/run operator"),
         # These two lanes fill two cores. Beside a third, healthy members miss their heartbeats and
         # commands time out. Each kubeadm node gets its own share of the CPU, so their labs overlap
-        # parts that tolerate a slow host. The timed parts overlap labs that mostly wait.
-        *_in_lane("tests", packages, systems, timelines, *_list_untimed_parts(seed)),
+        # parts that tolerate a slow host. `workloads` mostly waits, so it overlaps the last seeds.
+        *_in_lane("tests", packages, timelines, *_list_untimed_parts(seed)),
         *_in_lane("tests", *_list_latency_sensitive_parts(seed)),
-        *_in_lane("platforms", *_list_platform_parts(seed), sabotage, maintenance),
+        *_in_lane("platforms", *kubeadm_labs, sabotage, systems, workloads),
     ]

@@ -20,7 +20,7 @@ ROOT = HERE.parents[1]
 sys.path.append(str(ROOT / "tests"))
 
 from deploy.workloads.command import choose_disasters
-from release_parts import ARTEFACTS, FORMER_PARTS, STATIC, Part, list_parts
+from release_parts import FORMER_PARTS, IDLE, NATIVE, STATIC, Part, list_parts
 
 RELEASE = runpy.run_path(str(HERE / "release"))
 ALL = "artefacts first second"
@@ -28,7 +28,7 @@ ALL = "artefacts first second"
 
 def list_toy_parts(seed: int) -> list[Part]:
     """Each part sources a file. As in a real build, the binary contains the commit."""
-    build = f"mkdir -p {ARTEFACTS} $(dirname {STATIC}); git rev-parse HEAD >{STATIC}"
+    build = f"mkdir -p {NATIVE} $(dirname {STATIC}); git rev-parse HEAD >{STATIC}"
     parts = [
         Part("artefacts", "", (". ./product", build), uses_artefacts=False),
         Part("first", "", (". tests/first",), ("tests/first",), incomplete="no network"),
@@ -153,6 +153,16 @@ class GateTest(unittest.TestCase):
             ]
 
         self.assertEqual(0, self.play(make=make)[0], self.output)
+
+    def test_no_part_waits_for_the_idle_lane(self) -> None:
+        wait = "timeout 60 sh -c 'until test -e build/last; do sleep 0.05; done'"
+        parts = [
+            Part("waits", "", (f"test -e {STATIC}", wait), lane=IDLE),
+            Part("last", "", ("touch build/last", "sleep 0.5", "touch build/last.done")),
+            Part("follows", "", ("test -e build/last.done",), lane=IDLE, after="last"),
+        ]
+        code, _ = self.play(make=lambda seed: [*list_toy_parts(seed), *parts])
+        self.assertEqual(0, code, self.output)
 
     def test_uncommitted_changes_get_no_result(self) -> None:
         self.commit({"tests/first": "mkdir build/once || exit 0; touch edited"})
