@@ -242,8 +242,9 @@ class Accidents(Busy):
             with self.subTest(seed=seed):
                 print(f"seed {seed}: {self.play(seed)}", flush=True)
         self.assertIsNone(self.busy.failure)
+        churned = self.busy.churned.copy()  # the stand-ins keep deleting during the listing
         living = {each["metadata"]["uid"] for each in self.kube.get("pods,reports", "-nops")}
-        self.assertEqual(set(), living & self.busy.churned)
+        self.assertEqual(set(), living & churned)
 
 
 if __name__ == "__main__":
