@@ -25,6 +25,7 @@ class Part:
     incomplete: str = ""  # what exit code 3 means; if empty, it is a failure
     lane: str = ""  # the parts of a lane run in order; without one, a part runs alone
     after: str = ""  # an earlier part of another lane that must end first
+    output: str = ""  # the result counts only while this file is as the part left it
 
     def may_overlap(self, other: Part) -> bool:
         if self.lane == other.lane or self.after == other.name:
@@ -285,6 +286,7 @@ def list_parts(seed: int) -> list[Part]:
         ("deploy/release/(check|emulation)", r"tests/deploy/\w+_test\.py"),
         ("root",),
         incomplete="the packages of a system could not be fetched; the other systems have passed",
+        output=f"{ARTEFACTS}/sha256sums.txt",
     )
     maintenance = _lab(
         "maintenance",

@@ -98,6 +98,18 @@ class GateTest(unittest.TestCase):
         self.assertEqual((3, ""), self.play("second"))
         self.assertEqual((0, ALL), self.play())
 
+    def test_a_part_is_repeated_if_its_output_is_gone(self) -> None:
+        commands = ("echo third >>build/started", "echo sums >build/made")
+        extra = Part("third", "", commands, output="build/made")
+
+        def make(seed: int) -> list[Part]:
+            return [*list_toy_parts(seed), extra]
+
+        self.play(make=make)
+        self.assertEqual((0, ""), self.play(make=make))
+        (self.root / "build/made").unlink()
+        self.assertEqual((0, "third"), self.play(make=make))
+
     def test_nothing_is_tested_after_a_failed_build(self) -> None:
         self.play()
         self.commit({"product": "false"})
