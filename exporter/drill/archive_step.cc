@@ -1,4 +1,5 @@
 // The drill step that replays the continuous archive on top of the backup.
+#include <algorithm>
 #include <memory>
 #include <random>
 #include <string>
@@ -13,6 +14,16 @@
 namespace warden::drill {
 namespace {
 
+constexpr int kAttemptsMax = 3;
+
+// Whether one of the listing's complete segments is gone by now.
+bool HasLostSegment(const archive::ArchiveStore& store, const archive::ArchiveListing& listing) {
+  return std::ranges::any_of(listing.segments, [&](const archive::SegmentFile& file) {
+    return !file.is_open &&
+           store.files().Open(store.directory() / file.name).status().code() == Code::kNotFound;
+  });
+}
+
 // Fails if the replay stopped at missing or damaged revisions, before the end of the archive.
 Status CheckReachedEnd(const archive::ArchiveReader& reader, const archive::FoundMoment& moment) {
   if (moment.obstacle.code() == Code::kDataLoss) return moment.obstacle;
@@ -23,17 +34,37 @@ Status CheckReachedEnd(const archive::ArchiveReader& reader, const archive::Foun
 
 }  // namespace
 
-// A drill of "latest" and a scheduled drill of a copy restore the newest state. Other scheduled
-// drills restore a random revision.
+// Retention may delete segments that the drill has listed but not yet read. The step then starts
+// over, and gives the verdict of a drill that began a moment later. Other failures are final,
+// because another random revision could hide them.
 Result<DrillSteps::Found> DrillSteps::GoForward() {
   const bool is_scheduled = request_.trigger == backup::TriggerKind::kSchedule;
   if (!request_.backup.archive ||
       (!is_scheduled && request_.backup_id != recovery_point::kLatest)) {
     return Found();
   }
+  const archive::ArchiveStore local_archive(context_.env.files, request_.backup.directory);
+  const Files::Path backup_path = path_;
+  const std::size_t notes = receipt_.notes.size();
+  for (int attempt = 1;; ++attempt) {
+    const Result<archive::ArchiveListing> listing = local_archive.List();
+    Result<Found> found = ReplayArchive(local_archive);
+    const bool was_overtaken = found.status().code() == Code::kNotFound &&
+                               chosen_.destination.empty() && listing.ok() &&
+                               HasLostSegment(local_archive, *listing);
+    if (!was_overtaken || attempt == kAttemptsMax) return found;
+    if (path_ != backup_path) WARDEN_RETURN_IF_ERROR(context_.env.files.Remove(path_));
+    path_ = backup_path;
+    receipt_.notes.resize(notes);
+  }
+}
+
+// A drill of "latest" and a scheduled drill of a copy restore the newest state. Other scheduled
+// drills restore a random revision.
+Result<DrillSteps::Found> DrillSteps::ReplayArchive(const archive::ArchiveStore& local_archive) {
+  const bool is_scheduled = request_.trigger == backup::TriggerKind::kSchedule;
   WARDEN_ASSIGN_OR_RETURN(const DigestKeys keys,
                           DigestKeys::Read(request_.backup.manifest_key_file));
-  const archive::ArchiveStore local_archive(context_.env.files, request_.backup.directory);
   std::unique_ptr<archive::RemoteArchive> remote_archive;
   if (const auto* destination =
           recovery_point::FindDestination(request_.backup, chosen_.destination)) {

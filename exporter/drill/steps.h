@@ -78,6 +78,7 @@ class DrillSteps {
   Result<Found> Stop();
   Result<Found> Remove();
 
+  Result<Found> ReplayArchive(const archive::ArchiveStore& local_archive);
   Result<Found> UseMoment(const archive::ArchiveReader& reader, const archive::FoundMoment& moment);
   Files::Path ManifestDirectory() const;
   Status CheckManifest();

@@ -240,9 +240,10 @@ warden_test(restore_test
   DEPENDS warden_restore warden_test_databases)
 
 warden_test(drill_test
-  SOURCES drill/choice_test.cc drill/copy_test.cc drill/drill_test.cc drill/etcd_test.cc
-          drill/expected_test.cc drill/history_test.cc drill/programs_test.cc drill/receipt_test.cc
-          drill/memory_test.cc drill/render_test.cc drill/scratch_test.cc drill/worker_test.cc
+  SOURCES drill/archive_test.cc drill/choice_test.cc drill/copy_test.cc drill/drill_test.cc
+          drill/etcd_test.cc drill/expected_test.cc drill/history_test.cc drill/programs_test.cc
+          drill/receipt_test.cc drill/memory_test.cc drill/render_test.cc drill/scratch_test.cc
+          drill/worker_test.cc
   DEPENDS warden_drill warden_test_databases)
 
 warden_test(salvage_test
