@@ -323,7 +323,6 @@ def list_parts(seed: int) -> list[Part]:
         # A first run compiles while this lab waits.
         *_in_lane("platforms", maintenance),
         *_in_lane("tests", _build_tests()),
-        *_in_lane(IDLE, replace(simulation, after="test-build")),
         integration,  # beside the kubeadm nodes, one or the other times out
         _platform("operator", "the chart under a real Prometheus Operator", "tests/run operator"),
         # These two lanes fill two cores. Beside a third, healthy members miss their heartbeats and
@@ -331,5 +330,7 @@ def list_parts(seed: int) -> list[Part]:
         # parts that tolerate a slow host. `workloads` mostly waits, so it overlaps the last seeds.
         *_in_lane("tests", packages, timelines, *_list_untimed_parts(seed)),
         *_in_lane("tests", *_list_latency_sensitive_parts(seed)),
-        *_in_lane("platforms", *kubeadm_labs, sabotage, systems, workloads),
+        *_in_lane("platforms", *kubeadm_labs, systems, sabotage, workloads),
+        # The latency-sensitive parts mostly wait, which leaves CPU for this one.
+        *_in_lane(IDLE, replace(simulation, after="upgrades")),
     ]
