@@ -50,6 +50,24 @@ Seconds ExtensionFor(const config::DrillConfig& drill, std::uint64_t backup_byte
   return std::chrono::minutes(std::min(backup_bytes / kBytesPerMinute, kMinutesMax));
 }
 
+// The daemon's first drill follows the first backup, which is also when an operator runs one.
+Result<std::unique_ptr<FileLock>> LockOrWait(const DrillStore& store, Seconds timeout,
+                                             const DrillContext& context,
+                                             const std::stop_token& stop) {
+  constexpr Milliseconds kPollInterval{100};
+  Result<std::unique_ptr<FileLock>> lock = store.Lock();
+  const auto is_taken = [&] { return lock.status().code() == Code::kFailedPrecondition; };
+  if (!is_taken() || !context.on_wait) return lock;
+  context.on_wait(lock.error());
+  const SteadyTime end = context.env.clock.Steady() + timeout;
+  while (is_taken() && context.env.clock.Steady() < end) {
+    Pause(kPollInterval, stop);
+    if (stop.stop_requested()) return Status(Code::kCancelled, "cancelled");
+    lock = store.Lock();
+  }
+  return lock;
+}
+
 // Goes through the steps up to the first that fails.
 Status GoThrough(DrillSteps& steps, std::span<const DrillSteps::Step> part,
                  const DrillContext& context, DrillReceipt& receipt) {
@@ -117,7 +135,8 @@ std::string Header(const DrillReceipt& receipt) {
 Result<DrillReceipt> RunDrill(const DrillRequest& request, const DrillContext& context,
                               const std::stop_token& stop) {
   const DrillStore store(context.env.files, request.backup.directory);
-  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock, store.Lock());
+  WARDEN_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock,
+                          LockOrWait(store, request.drill.timeout, context, stop));
   TimeLimit limit(request.drill.timeout, stop);
   Deadline deadline{.at = context.env.clock.Steady() + request.drill.timeout,
                     .stop = limit.token()};

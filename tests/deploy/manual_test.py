@@ -202,7 +202,7 @@ class Manual(unittest.TestCase):
         typed = INCIDENT.sub(self.incident, typed)
         command = typed.removeprefix("sudo ")
         self.prepare(command)
-        for _ in range(60):  # the daemon's first drill can begin at any time
+        for _ in range(60):  # a wait for the daemon's first drill would add a line
             done = self.on_terminal(command)
             if "/drills/.lock" not in done.out:
                 break

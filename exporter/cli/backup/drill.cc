@@ -150,7 +150,13 @@ Result<drill::DrillReceipt> RunAndShowSteps(Console& console, const DrillFlags& 
   const auto keep = [&](const Status& error) {
     failure = error.WithCause(ToSingleLine(error.cause()));
   };
-  return drill::RunDrill(request, {.env = env, .on_step = show, .on_failure = keep}, env.stop);
+  const auto announce_wait = [&](const Status& reason) {
+    Note(console,
+         reason.cause() + "; waiting for at most " + FormatDuration(request.drill.timeout));
+  };
+  return drill::RunDrill(
+      request, {.env = env, .on_step = show, .on_failure = keep, .on_wait = announce_wait},
+      env.stop);
 }
 
 int RunDrillCommand(Console& console, const DrillFlags& flags) {

@@ -268,6 +268,26 @@ TEST_F(DrillTest, IsNoDrillIfItIsStoppedOrAnotherOneRuns) {
   EXPECT_EQ(QuarantineOf(backup), "");
 }
 
+TEST_F(DrillTest, WaitsForAnotherDrillUntilItEndsOrIsInterruptedOrTimesOut) {
+  StoreBackup(1);
+  std::unique_ptr<FileLock> other = *DrillStore(files_, backup_.directory).Lock();
+
+  std::stop_source source;
+  on_wait_ = [&](const Status&) { source.request_stop(); };
+  EXPECT_EQ(TryToRun(Request("latest"), source.get_token()).status().code(), Code::kCancelled);
+
+  int notices = 0;
+  on_wait_ = [&](const Status&) { ++notices; };
+  DrillRequest impatient = Request("latest");
+  impatient.drill.timeout = Seconds(1);
+  EXPECT_EQ(TryToRun(impatient).status().code(), Code::kFailedPrecondition);
+  EXPECT_EQ(notices, 1);
+  EXPECT_TRUE(Receipts().empty());
+
+  on_wait_ = [&](const Status&) { other.reset(); };
+  EXPECT_TRUE(Run().succeeded);
+}
+
 TEST_F(DrillTest, IsNoDrillIfRetentionDeletesItsBackupMeanwhile) {
   const std::string left = StoreBackup(1).id;
   const backup::Manifest backup = StoreBackup(2);

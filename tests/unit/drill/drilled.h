@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -69,6 +70,7 @@ class DrillTest : public ::testing::Test {
     const DrillContext context{
         .env = {.files = files_, .clock = clock_, .log = log_},
         .on_step = [this](const Finding& step) { steps_.push_back(step.subject); },
+        .on_wait = on_wait_,
         .start = [this](const EtcdStart& start,
                         const Deadline& deadline) -> Result<std::unique_ptr<RestoredEtcd>> {
           etcd_deadline_ = deadline.at;
@@ -106,6 +108,7 @@ class DrillTest : public ::testing::Test {
   config::DrillConfig drill_;
   SteadyTime etcd_deadline_;
   Lies lies_;
+  std::function<void(const Status&)> on_wait_;
   std::vector<std::string> events_;
   std::vector<std::string> steps_;
 };
