@@ -320,10 +320,11 @@ def list_parts(seed: int) -> list[Part]:
         BUILD,
         *_in_lane(IDLE, cross_build),
         _install(),
-        # A first run compiles while this lab waits.
+        # This lab mostly waits. Meanwhile, a first run compiles, and a later one begins to test.
         *_in_lane("platforms", maintenance),
-        *_in_lane("tests", _build_tests()),
-        integration,  # beside the kubeadm nodes, one or the other times out
+        *_in_lane("tests", _build_tests(), integration),
+        # This short part runs alone to keep the integration tests and the kubeadm nodes apart.
+        # Side by side, one or the other times out.
         _platform("operator", "the chart under a real Prometheus Operator", "tests/run operator"),
         # These two lanes fill two cores. Beside a third, healthy members miss their heartbeats and
         # commands time out. Each kubeadm node gets its own share of the CPU, so their labs overlap
