@@ -51,15 +51,18 @@ Seconds ExtensionFor(const config::DrillConfig& drill, std::uint64_t backup_byte
 }
 
 // The daemon's first drill follows the first backup, which is also when an operator runs one.
+// The wait is short, because a script may rely on a prompt refusal while a long drill runs.
 Result<std::unique_ptr<FileLock>> LockOrWait(const DrillStore& store, Seconds timeout,
                                              const DrillContext& context,
                                              const std::stop_token& stop) {
+  constexpr Seconds kWaitMax{30};
   constexpr Milliseconds kPollInterval{100};
   Result<std::unique_ptr<FileLock>> lock = store.Lock();
   const auto is_taken = [&] { return lock.status().code() == Code::kFailedPrecondition; };
   if (!is_taken() || !context.on_wait) return lock;
-  context.on_wait(lock.error());
-  const SteadyTime end = context.env.clock.Steady() + timeout;
+  const Seconds longest = std::min(timeout, kWaitMax);
+  context.on_wait(lock.error(), longest);
+  const SteadyTime end = context.env.clock.Steady() + longest;
   while (is_taken() && context.env.clock.Steady() < end) {
     Pause(kPollInterval, stop);
     if (stop.stop_requested()) return Status(Code::kCancelled, "cancelled");

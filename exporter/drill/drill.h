@@ -62,9 +62,9 @@ struct DrillContext {
   std::function<void(const Finding&)> on_step;
   // Gets the error with its remedy as data. The receipt has only the text.
   std::function<void(const Status&)> on_failure = {};
-  // If set, the drill waits for another drill of the cluster, for up to its own timeout. This is
-  // called once before the wait, with the reason.
-  std::function<void(const Status&)> on_wait = {};
+  // If set, the drill waits briefly for another drill of the cluster. This is called once before
+  // the wait, with the reason and the limit.
+  std::function<void(const Status&, Seconds)> on_wait = {};
   EtcdStarter start = StartEtcd;  // another one in tests only
   Files::Path system_root = "/";  // see ReadSpareMemory
 };

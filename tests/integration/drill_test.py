@@ -290,8 +290,9 @@ class Trouble(DrillCase):
         with subprocess.Popen(argv, stdout=subprocess.PIPE, env=environment()) as killed:
             wait_until(waiting.exists, 30.0, "the probe has begun")
             [left] = catalogue.left()
-            done = self.drill(catalogue)
+            done = self.drill(catalogue, "--timeout", "1s")
             self.assertEqual(1, done.returncode)
+            self.assertIn("waiting for at most 1s", done.stderr)
             self.assertIn("`etcd-warden status", done.stderr)
             self.assertEqual([left], catalogue.left())
             self.assertNotEqual([], programs_on(left))

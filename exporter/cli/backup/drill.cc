@@ -150,9 +150,8 @@ Result<drill::DrillReceipt> RunAndShowSteps(Console& console, const DrillFlags& 
   const auto keep = [&](const Status& error) {
     failure = error.WithCause(ToSingleLine(error.cause()));
   };
-  const auto announce_wait = [&](const Status& reason) {
-    Note(console,
-         reason.cause() + "; waiting for at most " + FormatDuration(request.drill.timeout));
+  const auto announce_wait = [&](const Status& reason, Seconds longest) {
+    Note(console, reason.cause() + "; waiting for at most " + FormatDuration(longest));
   };
   return drill::RunDrill(
       request, {.env = env, .on_step = show, .on_failure = keep, .on_wait = announce_wait},

@@ -273,18 +273,18 @@ TEST_F(DrillTest, WaitsForAnotherDrillUntilItEndsOrIsInterruptedOrTimesOut) {
   std::unique_ptr<FileLock> other = *DrillStore(files_, backup_.directory).Lock();
 
   std::stop_source source;
-  on_wait_ = [&](const Status&) { source.request_stop(); };
+  on_wait_ = [&](const Status&, Seconds) { source.request_stop(); };
   EXPECT_EQ(TryToRun(Request("latest"), source.get_token()).status().code(), Code::kCancelled);
 
   int notices = 0;
-  on_wait_ = [&](const Status&) { ++notices; };
+  on_wait_ = [&](const Status&, Seconds) { ++notices; };
   DrillRequest impatient = Request("latest");
   impatient.drill.timeout = Seconds(1);
   EXPECT_EQ(TryToRun(impatient).status().code(), Code::kFailedPrecondition);
   EXPECT_EQ(notices, 1);
   EXPECT_TRUE(Receipts().empty());
 
-  on_wait_ = [&](const Status&) { other.reset(); };
+  on_wait_ = [&](const Status&, Seconds) { other.reset(); };
   EXPECT_TRUE(Run().succeeded);
 }
 

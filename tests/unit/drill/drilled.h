@@ -108,7 +108,7 @@ class DrillTest : public ::testing::Test {
   config::DrillConfig drill_;
   SteadyTime etcd_deadline_;
   Lies lies_;
-  std::function<void(const Status&)> on_wait_;
+  std::function<void(const Status&, Seconds)> on_wait_;
   std::vector<std::string> events_;
   std::vector<std::string> steps_;
 };
