@@ -245,13 +245,6 @@ def _list_latency_sensitive_parts(seed: int) -> list[Part]:
             rf"{FULL} --rotate {seed} -- -R '^integration\.alerts$'",
             files=(r"tests/integration/alerts_test\.py",),
         ),
-        # Its 11 clusters need both cores, so it comes last, when the other lane is nearly done.
-        _lab(
-            "incident-seeds",
-            "one fresh fault of each of the 16 kinds, judged by its notifications",
-            f"tests/run incidents --binary {STATIC} --seeds {seed}-{seed + 15}",
-            uses=("incidents", "campaign"),
-        ),
     ]
 
 
@@ -315,23 +308,29 @@ def list_parts(seed: int) -> list[Part]:
         " build/dev/tests/simulation_test",
         files=_long("simulation", "retention"),
     )
-    *kubeadm_labs, workloads = _list_platform_parts(seed)
+    incident_seeds = _lab(
+        "incident-seeds",
+        "one fresh fault of each of the 16 kinds, judged by its notifications",
+        f"tests/run incidents --binary {STATIC} --seeds {seed}-{seed + 15}",
+        uses=("incidents", "campaign"),
+    )
+    # Two lanes fill two cores. Beside a third, healthy members miss their heartbeats.
     return [
         BUILD,
         *_in_lane(IDLE, cross_build),
         _install(),
-        # This lab mostly waits. Meanwhile, a first run compiles, and a later one begins to test.
+        # The labs that mostly wait come first, so that the compilers can use the CPU they leave.
         *_in_lane("platforms", maintenance),
-        *_in_lane("tests", _build_tests(), integration),
+        *_in_lane("tests", _build_tests(), incident_seeds, *_list_latency_sensitive_parts(seed)),
+        *_in_lane(IDLE, replace(simulation, after="test-build")),
+        # The incident seeds, the sabotages and the integration tests each need both cores at times.
+        *_in_lane("platforms", replace(sabotage, after=incident_seeds.name)),
+        *_in_lane("tests", replace(integration, after=sabotage.name)),
         # This short part runs alone to keep the integration tests and the kubeadm nodes apart.
         # Side by side, one or the other times out.
         _platform("operator", "the chart under a real Prometheus Operator", "tests/run operator"),
-        # These two lanes fill two cores. Beside a third, healthy members miss their heartbeats and
-        # commands time out. Each kubeadm node gets its own share of the CPU, so their labs overlap
-        # parts that tolerate a slow host. `workloads` mostly waits, so it overlaps the last seeds.
-        *_in_lane("tests", packages, timelines, *_list_untimed_parts(seed)),
-        *_in_lane("tests", *_list_latency_sensitive_parts(seed)),
-        *_in_lane("platforms", *kubeadm_labs, systems, sabotage, workloads),
-        # The latency-sensitive parts mostly wait, which leaves CPU for this one.
-        *_in_lane(IDLE, replace(simulation, after="upgrades")),
+        # Each kubeadm node gets its own share of the CPU, so their labs overlap parts that
+        # tolerate a slow host.
+        *_in_lane("tests", packages, timelines, *_list_untimed_parts(seed), systems),
+        *_in_lane("platforms", *_list_platform_parts(seed)),
     ]
