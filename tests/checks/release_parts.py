@@ -319,14 +319,14 @@ def list_parts(seed: int) -> list[Part]:
         BUILD,
         *_in_lane(IDLE, cross_build),
         _install(),
-        # The labs that mostly wait come first, so that the compilers can use the CPU they leave.
+        # The labs that mostly wait come early, so that the compilers can use the CPU they leave.
         *_in_lane("platforms", maintenance),
-        *_in_lane("tests", _build_tests(), incident_seeds, *_list_latency_sensitive_parts(seed)),
+        *_in_lane("tests", _build_tests(), integration, incident_seeds),
+        *_in_lane("tests", *_list_latency_sensitive_parts(seed)),
         *_in_lane(IDLE, replace(simulation, after="test-build")),
-        # The incident seeds, the sabotages and the integration tests each need both cores at times.
+        # The integration tests, the incident seeds and the sabotages each need both cores at times.
         *_in_lane("platforms", replace(sabotage, after=incident_seeds.name)),
-        *_in_lane("tests", replace(integration, after=sabotage.name)),
-        # This short part runs alone to keep the integration tests and the kubeadm nodes apart.
+        # This short part runs alone, which keeps the kubeadm nodes apart from the parts above.
         # Side by side, one or the other times out.
         _platform("operator", "the chart under a real Prometheus Operator", "tests/run operator"),
         # Each kubeadm node gets its own share of the CPU, so their labs overlap parts that
