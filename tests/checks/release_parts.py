@@ -46,8 +46,12 @@ def _renice(niceness: int) -> tuple[str, ...]:
     return f"renice {niceness} $$", f"[[ ! -w {autogroup} ]] || echo {niceness} >{autogroup}"
 
 
-# The binary contains its commit, and a test may have been fixed since it was built.
-BUILD_ALL = f'deploy/release/build --commit "$(cat {STATIC}.commit)"'
+# This must yield the tested binary. Since that was built, a test may have been fixed, which changes
+# the commit in the binary, and Debian may have published an update.
+BUILD_ALL = (
+    f'deploy/release/build --commit "$(cat {STATIC}.commit)"'
+    " --skip-updates $(dpkg --print-architecture)"
+)
 BUILD = Part(
     "artefacts",
     "the static binary, packages and image for this host's architecture",
@@ -271,7 +275,8 @@ def list_parts(seed: int) -> list[Part]:
         "systems",
         "the artefacts for both architectures, installed and run on several systems",
         (
-            BUILD_ALL,  # waits for `cross-build`, and then only packs
+            # It waits for `cross-build`, and then only packs.
+            f"{BUILD_ALL} --skip-updates amd64 --skip-updates arm64",
             f"{_extract_binary(ARTEFACTS)} | cmp - {STATIC}",
             f"WARDEN_BINARY={STATIC} tests/deploy/artefacts_test.py",
             "deploy/release/check",

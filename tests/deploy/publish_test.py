@@ -114,8 +114,28 @@ class PublishTest(unittest.TestCase):
             f"--repository {REPOSITORY} --tag {TAG}-rc.1": "CMakeLists.txt",
             f"--repository {REPOSITORY} --tag {TAG}": "HEAD",
             "--commit no-such-commit": "git log",
+            "--skip-updates mips": "amd64 or arm64",
         }.items():
             self.shell(f"deploy/release/build {flags}", error)
+
+    def test_build_skips_updates_only_of_a_named_debian_that_exists(self) -> None:
+        if os.geteuid() != 0:
+            self.skipTest("only root can build the artefacts")
+        # The mocks end the build when it looks for updates, or else when it begins to compile.
+        for name, script in {
+            "release/root": "echo looking for updates >&2; exit 1",
+            "release/inside": "echo compiling in the existing Debian; exit 1",
+            "container/rclone": "echo .",
+        }.items():
+            (self.tree / "deploy" / name).write_text(f"#!/bin/sh\n{script}\n")
+            (self.tree / "deploy" / name).chmod(0o755)
+        commit = "git -c user.name=test -c user.email=test@example.com commit -m x"
+        self.shell(f"git init; git add CMakeLists.txt; {commit}")
+        frozen = "deploy/release/build --skip-updates $(dpkg --print-architecture)"
+        self.shell(frozen, "looking for updates")
+        self.shell("mkdir build/release/root-$(dpkg --print-architecture)")
+        self.shell("deploy/release/build", "looking for updates")
+        self.shell(frozen, "compiling in the existing Debian")
 
     def test_publishes_the_image_the_chart_and_every_file(self) -> None:
         self.make_artefacts()
