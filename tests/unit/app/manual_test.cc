@@ -1,10 +1,15 @@
 // The manual over HTTP.
 #include <gtest/gtest.h>
 
+#include "exporter/manual/search.h"
 #include "tests/unit/app/page_fixture.h"
 
 namespace warden::app {
 namespace {
+
+// The first search indexes the manual. Without optimization and on a busy host, that can take
+// longer than the HTTP client waits.
+void BuildSearchIndex() { ASSERT_FALSE(manual::Search("backup").empty()); }
 
 TEST_F(PageTest, ServesTheManual) {
   Serve();
@@ -31,6 +36,7 @@ TEST_F(PageTest, FillsTheClusterIntoTheCommandsOfTheManual) {
 }
 
 TEST_F(PageTest, SaysWhichPagesTheManualHas) {
+  BuildSearchIndex();
   Serve();
   const HttpReply reply = Get(port_, "/docs/nothing");
   EXPECT_EQ(reply.code, 404);
@@ -38,6 +44,7 @@ TEST_F(PageTest, SaysWhichPagesTheManualHas) {
 }
 
 TEST_F(PageTest, SearchesTheManualAndEscapesTheQuery) {
+  BuildSearchIndex();
   Serve();
   const HttpReply reply = Get(port_, "/docs/?q=database+space+exceeded+%22%3E%3Cxyzzy%3E");
   EXPECT_EQ(reply.code, 200);
