@@ -275,8 +275,7 @@ def list_parts(seed: int) -> list[Part]:
         "systems",
         "the artefacts for both architectures, installed and run on several systems",
         (
-            # It waits for `cross-build`, and then only packs.
-            f"{BUILD_ALL} --skip-updates amd64 --skip-updates arm64",
+            f"{BUILD_ALL} --skip-updates amd64 --skip-updates arm64",  # only packs
             f"{_extract_binary(ARTEFACTS)} | cmp - {STATIC}",
             f"WARDEN_BINARY={STATIC} tests/deploy/artefacts_test.py",
             "deploy/release/check",
@@ -284,6 +283,7 @@ def list_parts(seed: int) -> list[Part]:
         ("deploy/release/(check|emulation)", r"tests/deploy/\w+_test\.py"),
         ("root",),
         incomplete="the packages of a system could not be fetched; the other systems have passed",
+        after=cross_build.name,  # which takes Debian's updates, and replaces the same files
         output=f"{ARTEFACTS}/sha256sums.txt",
     )
     maintenance = _lab(

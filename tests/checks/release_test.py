@@ -176,6 +176,10 @@ class GateTest(unittest.TestCase):
         code, _ = self.play(make=lambda seed: [*list_toy_parts(seed), *parts])
         self.assertEqual(0, code, self.output)
 
+    def test_the_artefacts_are_not_checked_while_they_are_being_replaced(self) -> None:
+        parts = {part.name: part for part in list_parts(0)}
+        self.assertIsNone(RELEASE["find_startable"]([parts["systems"]], [parts["cross-build"]]))
+
     def test_uncommitted_changes_get_no_result(self) -> None:
         self.commit({"tests/first": "mkdir build/once || exit 0; touch edited"})
         for _ in ("during the run", "before the run"):

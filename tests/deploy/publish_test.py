@@ -115,6 +115,7 @@ class PublishTest(unittest.TestCase):
             f"--repository {REPOSITORY} --tag {TAG}": "HEAD",
             "--commit no-such-commit": "git log",
             "--skip-updates mips": "amd64 or arm64",
+            f"--repository {REPOSITORY} --tag {TAG} --skip-updates amd64": "security updates",
         }.items():
             self.shell(f"deploy/release/build {flags}", error)
 
