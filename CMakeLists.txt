@@ -51,6 +51,12 @@ endif()
 # Debian's Abseil includes <ciso646>, which libstdc++ answers with a #warning.
 add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-cpp>)
 
+# libstdc++ implements std::is_constant_evaluated() with `if consteval`, which Clang 14 folds to true at run time too.
+# Strings would then be copied and compared byte by byte. Without the macro, libstdc++ uses a builtin that works.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
+  add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-U__cpp_if_consteval>)
+endif()
+
 # Warnings are for our own code; the generated and the third-party sources are built without them.
 add_library(warden_options INTERFACE)
 target_compile_options(warden_options INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor

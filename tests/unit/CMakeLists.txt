@@ -63,7 +63,7 @@ warden_test(base_test
           base/socket_test.cc
           base/text_file_test.cc base/text_test.cc base/tree_test.cc base/unified_diff_test.cc base/visible_test.cc
           base/wait_notice_test.cc base/wording_test.cc base/x509_chain_test.cc base/x509_test.cc
-          base/write_back_test.cc
+          base/toolchain_test.cc base/write_back_test.cc
   DEPENDS warden_base)
 
 warden_test(config_test
