@@ -50,6 +50,8 @@ class Installed(CopiesTest):
         self.config = self.directory / "host/etcd-warden.yaml"
         self.flag = f"--config.file={self.config}"
         self.key_file = self.config.with_name("recovery.key").rename(self.directory / "saved.key")
+        # Otherwise, a test that crosses the full hour would get a second backup.
+        self.edit("schedules: [{every: 1h}]", "schedules: [{every: 8760h}]")
 
     def status(self) -> dict[str, Any]:
         members = self.command.json("status", self.flag, "--command-timeout=30s")
