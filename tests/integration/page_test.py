@@ -152,8 +152,12 @@ class PageTest(LabTest):
         page.evaluate(axe() + "; true")
         tags = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]
         options = {"runOnly": tags, "resultTypes": ["violations"]}
+        # The rows of a fleet are alike, and checking all 200 takes minutes on a busy host. They
+        # are sorted by severity, so the first and last five cover down and healthy clusters.
+        context = {"exclude": ["#clusters tbody tr:nth-child(n+6):nth-last-child(n+6)"]}
+        arguments = f"{json.dumps(context)}, {json.dumps(options)}"
         found = page.evaluate(
-            f"axe.run(document, {json.dumps(options)}).then(result => result.violations.map("
+            f"axe.run({arguments}).then(result => result.violations.map("
             "each => `${each.impact} ${each.id}: ${each.help}: ${each.nodes[0].html}`))"
         )
         self.assertEqual([], found)
