@@ -43,7 +43,9 @@ class ExistingStack(StackTest):
         wait_until(is_taken, 120, f"{alert} takes a backup", [daemon], interval=1)
 
     def test_own_alerts_and_routes_behave_as_before(self):
-        self.install()
+        # A member that dies during a scrape is reported as unreachable until the lost quorum is
+        # confirmed, 30 s later. Only the shipped `for` keeps that from paging as well.
+        self.install(rule_speedup=1)
         config = self.prometheus_config()
         self.write("own.yml", {"groups": [{"name": "own", "rules": OWN_RULES}]})
         config["rule_files"].append("own.yml")
@@ -61,7 +63,7 @@ class ExistingStack(StackTest):
         self.lose_quorum()
         self.await_delivery("EtcdQuorumLost")
         self.await_delivery(STOCK_ALERT)
-        self.keep_running(20)
+        self.keep_running(40)  # past the `for` of a critical EtcdMemberUnreachable
         pages = [("dba", "EtcdQuorumLost"), ("on-call", STOCK_ALERT)]
         self.assertEqual(pages, self.delivered(severity="critical"))
         down = ", ".join(member.name for member in self.cluster.members[1:])

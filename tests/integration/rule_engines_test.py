@@ -21,6 +21,7 @@ def binaries_of(server):
 
 class RuleEngines(StackTest):
     def assert_pages(self, engine_url):
+        """Needs the shipped `for`, or a member that dies during a scrape would page as well."""
         self.await_delivery("Watchdog")
         self.lose_quorum()
         self.await_delivery("EtcdQuorumLost")
@@ -33,7 +34,7 @@ class RuleEngines(StackTest):
         self.assertEqual([], [(r["name"], r["lastError"]) for r in rules if r.get("lastError")])
 
     def check_prometheus(self, binary):
-        self.install()
+        self.install(rule_speedup=1)
         self.start_prometheus(binary=binary)
         self.assert_pages(self.prometheus.url)
 
@@ -44,7 +45,7 @@ class RuleEngines(StackTest):
         return f"http://{address}"
 
     def check_vmalert(self, binaries):
-        self.install()
+        self.install(rule_speedup=1)
         storage = self.start_server(
             binaries / "victoria-metrics",
             f"-promscrape.config={self.write('scrape.yml', self.prometheus_config())}",
