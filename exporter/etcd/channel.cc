@@ -10,10 +10,9 @@
 #include <grpcpp/version_info.h>
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
-#include "exporter/base/shared.h"
+#include "exporter/base/files.h"
 #include "exporter/base/text.h"
 
 // Since version 1.65, libgrpc logs through Abseil.
@@ -25,9 +24,7 @@
 namespace warden::etcd {
 namespace {
 
-using grpc::experimental::FileWatcherCertificateProvider;
-
-constexpr unsigned kRefreshSeconds = 5;
+constexpr std::size_t kPemBytesMax = 16UL * 1024 * 1024;
 constexpr int kReconnectMinMs = 100;
 constexpr int kReconnectMaxMs = 1'000;
 constexpr int kConnectTimeoutMs = 5'000;
@@ -48,27 +45,15 @@ constexpr std::size_t BytesMax(Traffic traffic) {
   return (traffic == Traffic::kStreams ? 8UL : 2UL) * kAnswerBytesMax;
 }
 
-using ProviderPtr = std::shared_ptr<grpc::experimental::CertificateProviderInterface>;
 using VerifierPtr = std::shared_ptr<grpc::experimental::CertificateVerifier>;
 
-// gRPC starts a thread for each provider, so all connections with the same files share one.
-ProviderPtr WatchFiles(const config::TlsConfig& tls) {
-  if (tls.cert_file.empty() && tls.ca_file.empty()) return nullptr;
-  static SharedByKey<std::array<std::string, 3>, FileWatcherCertificateProvider> providers;
-  const std::string key_file = tls.cert_file.empty() ? "" : std::string(tls.key_file);
-  return providers.Get({key_file, tls.cert_file, tls.ca_file}, [&] {
-    return std::make_shared<FileWatcherCertificateProvider>(key_file, tls.cert_file, tls.ca_file,
-                                                            kRefreshSeconds);
-  });
-}
-
-// With the client's certificate, if there is one.
-grpc::experimental::TlsChannelCredentialsOptions OptionsWith(const ProviderPtr& files,
-                                                             bool has_identity) {
-  grpc::experimental::TlsChannelCredentialsOptions options;
-  if (files != nullptr) options.set_certificate_provider(files);
-  if (has_identity) options.watch_identity_key_cert_pairs();
-  return options;
+// A file is briefly empty or missing while it is rewritten, so `text` then stays as it was.
+bool ReloadPem(const std::filesystem::path& file, std::string& text) {
+  if (file.empty()) return false;
+  const Result<std::string> read = PosixFiles().ReadAll(file, kPemBytesMax);
+  if (!read.ok() || read->empty() || *read == text) return false;
+  text = *read;
+  return true;
 }
 
 // A copy of the options would lose the client's certificate with gRPC 1.83.
@@ -78,16 +63,6 @@ std::shared_ptr<grpc::ChannelCredentials> UnverifiedCredentials(
   options.set_check_call_host(false);
   options.set_certificate_verifier(std::move(verifier));
   return grpc::experimental::TlsCredentials(options);
-}
-
-std::shared_ptr<grpc::ChannelCredentials> TlsCredentials(const config::TlsConfig& tls,
-                                                         const ProviderPtr& files) {
-  auto options = OptionsWith(files, !tls.cert_file.empty());
-  // Without watched roots gRPC trusts the system's.
-  if (!tls.ca_file.empty()) options.watch_root_certs();
-  if (!tls.insecure_skip_verify) return grpc::experimental::TlsCredentials(options);
-  return UnverifiedCredentials(std::move(options),
-                               std::make_shared<grpc::experimental::NoOpCertificateVerifier>());
 }
 
 // A target has one address family, so a mixed list has its IPv4 addresses in the mapped form.
@@ -120,21 +95,47 @@ void PrepareGrpc() {
 
 }  // namespace
 
-Dialer::Dialer(const config::TlsConfig& tls)
-    : server_name_(tls.server_name),
-      has_identity_(!tls.cert_file.empty()),
-      files_((PrepareGrpc(), WatchFiles(tls))),
-      tls_(TlsCredentials(tls, files_)),
-      plain_(grpc::InsecureChannelCredentials()) {}
+Dialer::Dialer(config::TlsConfig tls) : tls_(std::move(tls)) {
+  PrepareGrpc();
+  ReloadFiles();
+}
+
+std::uint64_t Dialer::ReloadFiles() const {
+  MutexLock lock(mutex_);
+  if (ReloadPem(tls_.ca_file, ca_)) ++generation_;
+  if (ReloadPem(tls_.cert_file, cert_)) ++generation_;
+  if (ReloadPem(tls_.key_file, key_)) ++generation_;
+  return generation_;
+}
+
+void Dialer::SetCertificates(grpc::experimental::TlsChannelCredentialsOptions& options) const {
+  ReloadFiles();
+  MutexLock lock(mutex_);
+  // gRPC's own file watcher would abort the process when it reads an empty certificate or key.
+  const std::vector<grpc::experimental::IdentityKeyCertPair> identity = {
+      {.private_key = key_, .certificate_chain = cert_}};
+  options.set_certificate_provider(
+      std::make_shared<grpc::experimental::StaticDataCertificateProvider>(ca_, identity));
+  if (!tls_.cert_file.empty()) options.watch_identity_key_cert_pairs();
+}
 
 std::shared_ptr<grpc::Channel> Dialer::Dial(const Route& route, Traffic traffic) const {
-  return DialWith(route, route.endpoint.tls ? tls_ : plain_, traffic);
+  if (!route.endpoint.tls) return DialWith(route, grpc::InsecureChannelCredentials(), traffic);
+  grpc::experimental::TlsChannelCredentialsOptions options;
+  if (!tls_.cert_file.empty() || !tls_.ca_file.empty()) SetCertificates(options);
+  // Without watched roots gRPC trusts the system's.
+  if (!tls_.ca_file.empty()) options.watch_root_certs();
+  if (!tls_.insecure_skip_verify)
+    return DialWith(route, grpc::experimental::TlsCredentials(options), traffic);
+  auto accept_all = std::make_shared<grpc::experimental::NoOpCertificateVerifier>();
+  return DialWith(route, UnverifiedCredentials(std::move(options), std::move(accept_all)), traffic);
 }
 
 std::shared_ptr<grpc::Channel> Dialer::DialUnverified(const Route& route,
                                                       VerifierPtr verifier) const {
-  return DialWith(route,
-                  UnverifiedCredentials(OptionsWith(files_, has_identity_), std::move(verifier)),
+  grpc::experimental::TlsChannelCredentialsOptions options;
+  if (!tls_.cert_file.empty()) SetCertificates(options);
+  return DialWith(route, UnverifiedCredentials(std::move(options), std::move(verifier)),
                   Traffic::kAnswers);
 }
 
@@ -158,8 +159,8 @@ std::shared_ptr<grpc::Channel> Dialer::DialWith(
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 0);
   const config::Endpoint& endpoint = route.endpoint;
-  if (endpoint.tls && !server_name_.empty()) {
-    arguments.SetSslTargetNameOverride(server_name_);
+  if (endpoint.tls && !tls_.server_name.empty()) {
+    arguments.SetSslTargetNameOverride(tls_.server_name);
   } else if (endpoint.target.starts_with("unix:")) {
     // Newer versions of libgrpc would look for the socket's path in the server's certificate.
     arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, "localhost");

@@ -7,13 +7,16 @@
 
 #include <grpcpp/channel.h>
 #include <grpcpp/security/credentials.h>
-#include <grpcpp/security/tls_certificate_provider.h>
 #include <grpcpp/security/tls_certificate_verifier.h>
+#include <grpcpp/security/tls_credentials_options.h>
 
+#include <cstdint>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "exporter/base/ip_address.h"
+#include "exporter/base/mutex.h"
 #include "exporter/config/config.h"
 
 namespace warden::etcd {
@@ -32,11 +35,14 @@ struct Route {
   std::vector<IpAddress> addresses = {};  // of its host name; empty if it has none
 };
 
-// The two ways to dial one cluster. Rotated client certificates and CAs are picked up from their
-// files within seconds, without a restart. Thread-safe.
+// The two ways to dial one cluster. A channel keeps the certificates and CAs that the files held
+// when it was dialled, so dial again after a rotation. Thread-safe.
 class Dialer {
  public:
-  explicit Dialer(const config::TlsConfig& tls);
+  explicit Dialer(config::TlsConfig tls);
+
+  // Reads the TLS files again, and returns a number that grows whenever one of them has changed.
+  std::uint64_t ReloadFiles() const WARDEN_EXCLUDES(mutex_);
 
   // A channel of its own: nothing is shared between two of them, so a full snapshot stream never
   // delays a scrape. Connects at the first call; after a failure tries again within a second.
@@ -46,16 +52,19 @@ class Dialer {
       const Route& route, std::shared_ptr<grpc::experimental::CertificateVerifier> verifier) const;
 
  private:
+  void SetCertificates(grpc::experimental::TlsChannelCredentialsOptions& options) const
+      WARDEN_EXCLUDES(mutex_);
   std::shared_ptr<grpc::Channel> DialWith(
       const Route& route, const std::shared_ptr<grpc::ChannelCredentials>& credentials,
       Traffic traffic) const;
 
-  const std::string server_name_;
-  const bool has_identity_;
-  // Reads the certificate files again every few seconds; nullptr if there are none.
-  const std::shared_ptr<grpc::experimental::CertificateProviderInterface> files_;
-  const std::shared_ptr<grpc::ChannelCredentials> tls_;
-  const std::shared_ptr<grpc::ChannelCredentials> plain_;
+  const config::TlsConfig tls_;
+  mutable Mutex mutex_;
+  // The last content of each file. gRPC aborts on empty text, but only fails the handshake on this.
+  mutable std::string ca_ WARDEN_GUARDED_BY(mutex_) = "unread";
+  mutable std::string cert_ WARDEN_GUARDED_BY(mutex_) = "unread";
+  mutable std::string key_ WARDEN_GUARDED_BY(mutex_) = "unread";
+  mutable std::uint64_t generation_ WARDEN_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace warden::etcd

@@ -47,6 +47,7 @@ Connection::Connection(config::Endpoint dialled, Traffic traffic, bool found, co
 }
 
 void Connection::CreateChannel() {
+  if (endpoint.tls) tls_generation_ = dialer_.ReloadFiles();
   channel = dialer_.Dial(route, traffic_);
   maintenance = etcdserverpb::Maintenance::NewStub(channel);
   cluster = etcdserverpb::Cluster::NewStub(channel);
@@ -108,6 +109,9 @@ bool Connection::IsOutdated(SteadyTime now) const {
   MutexLock lock(mutex_);
   if (!is_open_) return HasEnded(lookup_) && !lookup_.get().ok();
   if (endpoint.tls && now - since_ >= TlsLifetime(endpoint)) return true;
+  // The next handshake needs the rotated files. A working connection can wait for its renewal.
+  if (endpoint.tls && state() != GRPC_CHANNEL_READY && dialer_.ReloadFiles() != tls_generation_)
+    return true;
   if (route.addresses.empty() || now - since_ < kLookupPause) return false;
   // The member may have come back at another address.
   const grpc_connectivity_state current = state();

@@ -66,6 +66,7 @@ class Connection {
   mutable Mutex mutex_;
   SteadyTime since_ WARDEN_GUARDED_BY(mutex_);  // the start of the lookup, and then of the channel
   SystemResolver::Pending lookup_ WARDEN_GUARDED_BY(mutex_);
+  std::uint64_t tls_generation_ WARDEN_GUARDED_BY(mutex_) = 0;  // see Dialer::ReloadFiles
 };
 
 }  // namespace warden::etcd

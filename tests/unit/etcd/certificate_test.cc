@@ -188,6 +188,35 @@ TEST_F(Certificate, OfTheClientIsShownAlsoToAServerThatIsNotVerified) {
   EXPECT_TRUE(status.ok()) << status.error->message;
 }
 
+TEST_F(Certificate, OfTheClientMayBeEmptyWhileItIsRewritten) {
+  FakeEtcdTls serve = Serve(authority_.Issue("server"));
+  serve.client_ca = authority_.file();
+  FakeEtcd member(serve);
+  for (const bool empties_key : {true, false}) {
+    const CertificateFiles client = authority_.Issue("client");
+    const auto truncate = [&] {
+      std::filesystem::resize_file(empties_key ? client.key : client.cert, 0);
+    };
+    ClusterOptions options = Options(member.endpoint());
+    options.tls.cert_file = client.cert;
+    options.tls.key_file = client.key;
+    SkippingClock clock;
+    truncate();
+    const auto cluster = MakeCluster(options, clock);
+    const auto connects = [&] {
+      return cluster->Observe(clock.Within(kPlenty))->Wait().endpoints.at(0).status.ok();
+    };
+    EXPECT_FALSE(connects());
+
+    authority_.Issue("client");
+    EXPECT_TRUE(connects()) << "the new files are used at once";
+
+    truncate();
+    clock.Skip(Seconds(5 * 60));
+    EXPECT_TRUE(connects()) << "the renewed connection uses the previous content";
+  }
+}
+
 TEST_F(Certificate, OfAForeignClientIsRefused) {
   CertificateAuthority stranger(directory_, "stranger");
   FakeEtcdTls serve = Serve(authority_.Issue("server"));
