@@ -23,6 +23,7 @@ from long.misconfigurations.harmless import HARMLESS
 
 NAMED, DATA_KEPT, NO_GUESS = "names the change", "keeps the data", "makes no guess"
 WARNED, QUIET, HINT_WORKS = "warns before the restart", "raises no false alarm", "the hint works"
+NO_CRASH = "does not crash"
 ALL_CHANGES = CHANGES | HARMLESS
 WARNING = "would not survive a restart"
 REJOIN_LIMIT = 20  # seconds; several election timeouts
@@ -136,10 +137,12 @@ class Misconfiguration(Scenario):
         report.judge(DATA_KEPT, output if REPLACES_DATA.search(output) else None)
         report.judge(NO_GUESS, output if "hung" in output else None)
 
+        status = Terminal(changed.machine).run("status")
+        for each in (result, status):
+            report.judge(NO_CRASH, str(each) if each.code < 0 else None)
+
         found = hints.find_hints(text_of(result), cluster, operator)
-        found |= hints.find_hints(
-            text_of(Terminal(changed.machine).run("status")), cluster, changed
-        )
+        found |= hints.find_hints(text_of(status), cluster, changed)
         judge_hints(report, found)
 
 
