@@ -109,7 +109,9 @@ class ExistingStack(StackTest):
         silence = ["silence", "add", "etcd_cluster=prod", "--comment=shutdown", "--author=test"]
         subprocess.run(["amtool", f"--alertmanager.url={url}", *silence], check=True)
         self.cluster.stop()
-        self.await_query('ALERTS{alertname="EtcdClusterUnreachable", alertstate="firing"}')
+        # If a scrape still reaches the last member, the outage stays a lost quorum, to page once.
+        outage = "EtcdClusterUnreachable|EtcdQuorumLost"
+        self.await_query(f'ALERTS{{alertname=~"{outage}", alertstate="firing"}}')
         self.daemons[0].stop()
         self.await_query('ALERTS{alertname="EtcdWardenDown", alertstate="firing"}')
         self.keep_running(30)
