@@ -217,6 +217,28 @@ TEST_F(Certificate, OfTheClientMayBeEmptyWhileItIsRewritten) {
   }
 }
 
+TEST_F(Certificate, OfANewAuthorityIsTrustedOnceTheFileHasIt) {
+  CertificateAuthority next(directory_, "next");
+  FakeEtcd member(Serve(next.Issue("server")));
+  SkippingClock clock;
+  const auto cluster = MakeCluster(Options(member.endpoint()), clock);
+  const auto connects = [&] {
+    return cluster->Observe(clock.Within(kPlenty))->Wait().endpoints.at(0).status.ok();
+  };
+  const auto trust = [&](const CertificateAuthority& ca) {
+    std::filesystem::copy_file(ca.file(), authority_.file(),
+                               std::filesystem::copy_options::overwrite_existing);
+  };
+  EXPECT_FALSE(connects());
+
+  trust(next);
+  EXPECT_TRUE(connects());
+
+  trust(CertificateAuthority(directory_, "last"));
+  clock.Skip(Seconds(5 * 60));
+  EXPECT_FALSE(connects()) << "the renewed connection no longer trusts the removed authority";
+}
+
 TEST_F(Certificate, OfAForeignClientIsRefused) {
   CertificateAuthority stranger(directory_, "stranger");
   FakeEtcdTls serve = Serve(authority_.Issue("server"));
