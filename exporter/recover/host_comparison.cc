@@ -10,16 +10,29 @@ namespace {
 
 using MismatchEffect = machine::Mismatch::Effect;
 
+// On its own host, a stopped member is known only from its settings. If their peer URL was edited,
+// only the ID in its data still finds it in a member list. That ID is not used if the data may be
+// from another cluster: for a specified member, as in a plan, or for a list with a single member,
+// which etcdutl restores by default.
+Member IdentifyByData(const MemberFacts& member) {
+  const MemberData& data = member.host_facts.value().data;
+  Member identified = member.member;
+  if (identified.id == 0 && !member.is_named && data.members.size() > 1)
+    identified.id = data.member_id.value_or(0);
+  return identified;
+}
+
 // A stopped member may have missed a `member update`, so its own list can be outdated.
 Members FindNewestListWith(const ClusterSurvey& survey, const MemberFacts& member) {
   const mvcc::HistorySummary& own = member.host_facts.value().data.history;
+  const Member identified = IdentifyByData(member);
   Members newest;
   std::uint64_t newest_index = 0;
   for (const MemberFacts& each : survey.members) {
     if (!each.host_facts) continue;
     const MemberData& data = each.host_facts->data;
     if (own.cluster_id && own.cluster_id != data.history.cluster_id) continue;
-    if (FindIn(data.members, member.member) == nullptr) continue;
+    if (FindIn(data.members, identified) == nullptr) continue;
     if (survey.Works(each)) return data.members;
     const std::uint64_t index = data.history.applied_index.value_or(0);
     if (!newest.empty() && index <= newest_index) continue;
@@ -32,7 +45,7 @@ Members FindNewestListWith(const ClusterSurvey& survey, const MemberFacts& membe
 machine::ComparedMember ToComparedMember(const ClusterSurvey& survey, const MemberFacts& member) {
   const HostFacts& host = member.host_facts.value();
   const Members list = FindNewestListWith(survey, member);
-  const Member* listed = FindIn(list, member.member);
+  const Member* listed = FindIn(list, IdentifyByData(member));
   // Without any list, a restore would use the host's own URLs.
   const std::vector<std::string>& urls = (listed == nullptr ? host.member : *listed).peer_urls;
   const auto connects = [&](const MemberFacts& each) {

@@ -84,6 +84,25 @@ TEST_F(HostsTest, NoDataIsReplacedWhileAMismatchExplainsTheOutage) {
   }
 }
 
+TEST_F(HostsTest, AnEditedPeerUrlIsNamedOnTheStoppedMembersOwnHost) {
+  world_.members[0].works = world_.members[1].works = true;
+  ClusterSurvey survey = Observe(world_);
+  MemberFacts& own = survey.members[2];
+  HostFacts& host = own.host_facts.value();
+  for (MemberFacts& each : survey.members)
+    each.host_facts.value().data.members.back().peer_urls = {"http://c:2380"};
+  host.member = own.member = {.name = "c", .peer_urls = {"https://c:2380"}};
+  host.setup.stored.id = host.data.member_id.value();
+  for (const std::string flag : {"listen-peer-urls", "initial-advertise-peer-urls"})
+    host.setup.settings[flag] = {flag, "https://c:2380", "/etc/default/etcd"};
+
+  CompareHosts(survey, {});
+  ASSERT_EQ(own.mismatches.size(), 1U);
+  EXPECT_TRUE(testing::HasParts(own.mismatches.front().problem.cause(),
+                                {"is https://c:2380", "the member list has http://c:2380"}));
+  EXPECT_TRUE(Decide(survey, {}).to_start.empty());
+}
+
 TEST_F(HostsTest, AChosenRebuildIsRefusedIfItCannotFormACluster) {
   ClusterSurvey survey = Observe(world_);
   survey.members[1].host_facts.value().setup.key_errors = {Refusal("the key is missing")};
