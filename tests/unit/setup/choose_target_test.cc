@@ -48,6 +48,7 @@ enum Fact {
   kTlsService,
   kEventsService,
   kSecondTlsService,
+  kKeyIsEmpty,
   kPeerResponds,
   kSearchFails,
   kLocalBackups,
@@ -73,12 +74,16 @@ class ChooseTargetTest : public ::testing::Test {
       if (Has(kConfigInVariable)) environment = {"variable.yaml", true};
       const Choice choice = ChooseTarget(MakeFlags(), environment, MakeCandidates());
       EXPECT_EQ(Summarize(choice.target), rows[i].second) << "index " << i;
-      if (!choice.target.ok()) refusals_ += choice.target.error().cause() + "\n";
+      if (!choice.target.ok()) {
+        refusals_ += choice.target.error().cause() + "\n";
+        remedies_ += choice.target.error().remedy().Format() + "\n";
+      }
       for (const Remedy& note : choice.notes) notes_ += note.Format() + "\n";
     }
   }
 
   std::string refusals_;
+  std::string remedies_;
   std::string notes_;
 
  private:
@@ -141,6 +146,8 @@ class ChooseTargetTest : public ::testing::Test {
                                                    .endpoint = *config::ParseEndpoint(url),
                                                    .has_data = found.has_service}});
     }
+    if (Has(kKeyIsEmpty))
+      found.local.back().tls_files = {Code::kInvalidArgument, "key.pem: the file is empty"};
     if (Has(kPeerResponds)) found.local.back().peers = ClusterAt("http://peer:2379").endpoints;
     if (Has(kSearchFails)) found.local_failure = Status(Code::kUnknown, "EIO");
     if (Has(kLocalBackups)) found.backups.push_back({"/backups", "prod", {"m1"}});
@@ -244,6 +251,12 @@ TEST_F(ChooseTargetTest, AppliesTlsFlagsToTheDiscoveredEtcd) {
       {{kTlsFlag, kEventsService, kDefaultHangs}, "https://127.0.0.1:2379"},
       {{kTlsFlag, kPublished, kInstalledFile}, "https://127.0.0.1:2379"},
   });
+}
+
+TEST_F(ChooseTargetTest, SaysWhatToDoAboutAnUnusableKeyOfTheDiscoveredEtcd) {
+  Check({{{kDoctor, kTlsService, kKeyIsEmpty}, "refused"}});
+  EXPECT_EQ(refusals_, "key.pem: the file is empty\n");
+  EXPECT_TRUE(testing::HasParts(remedies_, {"before you restart etcd", "--key"}));
 }
 
 TEST_F(ChooseTargetTest, UsesADestinationWithoutTheDefaultsOfTheHost) {
