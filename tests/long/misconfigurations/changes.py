@@ -69,6 +69,7 @@ class Change:
     exits: bool = False  # etcd is expected to exit soon after its start
     # If set, etcd stays stopped and these lines are logged. The lab's systemd enforces no limits.
     journal: tuple[str, ...] = ()
+    may_rejoin: bool = False  # a new leader can refill an empty member, as it knows of no lost log
     happens_at_start: bool = False  # `apply` needs a stopped member, and nothing precedes it
 
 
@@ -251,7 +252,7 @@ CHANGES = {
         Change(flag_and_variable, "etcd-io/etcd/issues/11111", ("archive",), exits=True),
         Change(election_timeout_too_long, "sensu/sensu-go/pull/3308", exits=True),
         Change(cipher_suite_misspelled, "kubernetes/kubernetes/issues/85392", tls=TLS, exits=True),
-        Change(data_dir_changed, "etcd-io/etcd/issues/11925", SERVICES),
+        Change(data_dir_changed, "etcd-io/etcd/issues/11925", SERVICES, may_rejoin=True),
         Change(wal_dir_added, "etcd-io/etcd/issues/7287", SERVICES),
         Change(allowed_cn_added, "pingcap/tidb-operator/issues/2048", tls=TLS),
         Change(

@@ -101,6 +101,8 @@ class Misconfiguration(Scenario):
         if self.name in HARMLESS:
             is_back = all(map(serves_reads, members))
             report.judge("is harmless", None if is_back else "the member does not come back")
+        elif change.may_rejoin and all(map(serves_reads, members)):
+            report.results.append("the members have rejoined, so there is no outage to explain")
         else:
             self.judge_outage(report, cluster, words)
 
@@ -122,7 +124,9 @@ class Misconfiguration(Scenario):
             return
         # etcd reloads a certificate at once, so its clients can fail before any restart.
         explains = WARNING in output or all(normalize(each) in output for each in words)
-        report.judge(WARNED, None if explains and doctor.code == start.code == 1 else evidence)
+        # If the broken file is also the client's, no command can connect, and the exit code is 2.
+        refuses = (doctor.code, start.code) in ((1, 1), (2, 2))
+        report.judge(WARNED, None if explains and refuses else evidence)
         found = hints.find_hints(text_of(doctor) + text_of(start), cluster, member)
         # The other commands would repair the member, and are printed again after the restart.
         judge_hints(report, [each for each in found if "etcd-warden " in each[1]])
