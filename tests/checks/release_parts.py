@@ -336,6 +336,6 @@ def list_parts(seed: int) -> list[Part]:
         _platform("operator", "the chart under a real Prometheus Operator", "tests/run operator"),
         # Each kubeadm node gets its own share of the CPU, so their labs overlap parts that
         # tolerate a slow host.
-        *_in_lane("tests", packages, timelines, *_list_untimed_parts(seed)),
-        *_in_lane("platforms", *_list_platform_parts(seed), systems),
+        *_in_lane("tests", packages, *_list_untimed_parts(seed), systems),
+        *_in_lane("platforms", *_list_platform_parts(seed), timelines),
     ]
