@@ -52,6 +52,8 @@ def start(name: str, programs: Path, minio: Path) -> Iterator[LostCluster]:
         with Cluster(size, state, programs, images, path, "", **options) as cluster:
             tell(f"{name}: the cluster is ready")
             yield scenario(cluster, state, minio)
+    # The next scenario needs this space. After a failure, the nodes' disks stay for inspection.
+    subprocess.run(["rm", "-rf", "--one-file-system", state], check=True)
 
 
 def main() -> None:
