@@ -12,20 +12,20 @@ using MismatchEffect = machine::Mismatch::Effect;
 
 // On its own host, a stopped member is known only from its settings. If their peer URL was edited,
 // only the ID in its data still finds it in a member list. That ID is not used if the data may be
-// from another cluster: for a specified member, as in a plan, or for a list with a single member,
-// which etcdutl restores by default.
-Member IdentifyByData(const MemberFacts& member) {
+// from another cluster: for the members of a plan, or for a list with a single member, which
+// etcdutl restores by default.
+Member IdentifyByData(const MemberFacts& member, bool has_plan) {
   const MemberData& data = member.host_facts.value().data;
   Member identified = member.member;
-  if (identified.id == 0 && !member.is_named && data.members.size() > 1)
+  if (identified.id == 0 && !has_plan && data.members.size() > 1)
     identified.id = data.member_id.value_or(0);
   return identified;
 }
 
 // A stopped member may have missed a `member update`, so its own list can be outdated.
-Members FindNewestListWith(const ClusterSurvey& survey, const MemberFacts& member) {
+Members FindNewestListWith(const ClusterSurvey& survey, const MemberFacts& member,
+                           const Member& identified) {
   const mvcc::HistorySummary& own = member.host_facts.value().data.history;
-  const Member identified = IdentifyByData(member);
   Members newest;
   std::uint64_t newest_index = 0;
   for (const MemberFacts& each : survey.members) {
@@ -42,10 +42,12 @@ Members FindNewestListWith(const ClusterSurvey& survey, const MemberFacts& membe
   return newest;
 }
 
-machine::ComparedMember ToComparedMember(const ClusterSurvey& survey, const MemberFacts& member) {
+machine::ComparedMember ToComparedMember(const ClusterSurvey& survey, const MemberFacts& member,
+                                         bool has_plan) {
   const HostFacts& host = member.host_facts.value();
-  const Members list = FindNewestListWith(survey, member);
-  const Member* listed = FindIn(list, IdentifyByData(member));
+  const Member identified = IdentifyByData(member, has_plan);
+  const Members list = FindNewestListWith(survey, member, identified);
+  const Member* listed = FindIn(list, identified);
   // Without any list, a restore would use the host's own URLs.
   const std::vector<std::string>& urls = (listed == nullptr ? host.member : *listed).peer_urls;
   const auto connects = [&](const MemberFacts& each) {
@@ -62,14 +64,14 @@ machine::ComparedMember ToComparedMember(const ClusterSurvey& survey, const Memb
 
 }  // namespace
 
-void CompareHosts(ClusterSurvey& survey, const std::vector<std::string>& ignored) {
+void CompareHosts(ClusterSurvey& survey, const std::vector<std::string>& ignored, bool has_plan) {
   std::vector<MemberFacts*> inspected;
   std::vector<machine::ComparedMember> compared;
   for (MemberFacts& member : survey.members) {
     // An empty node gets its settings and certificates only after the confirmation.
     if (!member.host_facts || !member.saved_manifest.empty()) continue;
     inspected.push_back(&member);
-    compared.push_back(ToComparedMember(survey, member));
+    compared.push_back(ToComparedMember(survey, member, has_plan));
   }
   std::vector<machine::Mismatches> found = machine::FindMismatches(compared, survey.now);
   for (std::size_t i = 0; i < inspected.size(); ++i) {

@@ -12,7 +12,8 @@ namespace warden::recover {
 inline constexpr ErrorReason kForcesNewCluster{"forces_new_cluster"};
 
 // Sets each member's `mismatches`. Those of the `ignored` checks no longer block anything.
-void CompareHosts(ClusterSurvey& survey, const std::vector<std::string>& ignored);
+void CompareHosts(ClusterSurvey& survey, const std::vector<std::string>& ignored,
+                  bool has_plan = false);
 
 // Whether the member cannot work, now or after a restart, until the operator has fixed this.
 bool IsBlocking(const machine::Mismatch& mismatch);

@@ -452,7 +452,7 @@ class Surveyor {
       survey_.own_view = QueryCluster(etcd::OptionsOf(options_.cluster), env_.clock, env_.stop);
     }
     survey_.now = env_.clock.Now();
-    CompareHosts(survey_, options_.ignored);
+    CompareHosts(survey_, options_.ignored, static_cast<bool>(options_.plan));
     if (options_.has_restore_source() || !options_.compares_hashes) return {};
     WARDEN_RETURN_IF_ERROR(CompareRunning(reached));
     return CompareStopped(reached);

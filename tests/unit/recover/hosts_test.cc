@@ -95,7 +95,10 @@ TEST_F(HostsTest, AnEditedPeerUrlIsNamedOnTheStoppedMembersOwnHost) {
   host.setup.stored.id = host.data.member_id.value();
   for (const std::string flag : {"listen-peer-urls", "initial-advertise-peer-urls"})
     host.setup.settings[flag] = {flag, "https://c:2380", "/etc/default/etcd"};
+  own.is_named = true;  // as with --host
 
+  CompareHosts(survey, {}, /*has_plan=*/true);
+  EXPECT_TRUE(own.mismatches.empty()) << "a plan's members get their new URLs";
   CompareHosts(survey, {});
   ASSERT_EQ(own.mismatches.size(), 1U);
   EXPECT_TRUE(testing::HasParts(own.mismatches.front().problem.cause(),
