@@ -257,8 +257,9 @@ class TargetChooser {
     const machine::ClientAccess& access = etcd.access.value();
     notes_.emplace_back(
         fmt::format("using the local etcd at {} ({})", access.endpoint.url, access.source));
-    // Nobody passed these files to us, so the user may not know that etcd depends on them too.
-    if (etcd.tls_files.code() == Code::kInvalidArgument && etcd.tls_files.remedy().empty()) {
+    // Without TLS flags the files are those of etcd's installation, which a restart may need too.
+    if (!flags_.has_tls && etcd.tls_files.code() == Code::kInvalidArgument &&
+        etcd.tls_files.remedy().empty()) {
       return etcd.tls_files.WithRemedy(
           "restore or reissue it before you restart etcd; to connect with other files, use "
           "--cacert, --cert and --key");

@@ -257,6 +257,10 @@ TEST_F(ChooseTargetTest, SaysWhatToDoAboutAnUnusableKeyOfTheDiscoveredEtcd) {
   Check({{{kDoctor, kTlsService, kKeyIsEmpty}, "refused"}});
   EXPECT_EQ(refusals_, "key.pem: the file is empty\n");
   EXPECT_TRUE(testing::HasParts(remedies_, {"before you restart etcd", "--key"}));
+
+  remedies_.clear();
+  Check({{{kDoctor, kTlsFlag, kTlsService, kKeyIsEmpty}, "refused"}});
+  EXPECT_EQ(remedies_, "\n") << "the file may be the user's own";
 }
 
 TEST_F(ChooseTargetTest, UsesADestinationWithoutTheDefaultsOfTheHost) {
