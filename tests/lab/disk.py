@@ -21,7 +21,11 @@ class Disk:
 
     def fill(self) -> None:
         self.resize(shutil.disk_usage(self.path).used + MARGIN)
-        with self._filler.open("wb", buffering=0) as filler:
+        self.top_up()
+
+    def top_up(self) -> None:
+        """Takes the space that has become free since `fill`."""
+        with self._filler.open("ab", buffering=0) as filler:
             try:
                 while True:
                     filler.write(bytes(1 << 16))

@@ -95,22 +95,23 @@ def defragmentation_repeats(_: World, member: Member, seconds: float) -> Iterato
 
 def disk_is_full(world: World, member: Member, restart_seconds: float) -> Iterator[None]:
     """etcd exits when its database must grow, and a supervisor keeps starting it."""
+    member.disk.fill()
     client = _peer(world, member).connect()
 
     def has_exited() -> bool:
+        # When etcd repairs a torn WAL, it frees the preallocated rest, which would end the fault.
+        member.disk.top_up()
         if not member.pid():
             return True
         client.put(Put(b"/load", bytes(500_000)))
         return False
 
     def run_out_of_space() -> None:
-        member.disk.fill()
         wait_until(has_exited, START_LIMIT, "etcd runs out of space", interval=0.5)
 
     def restart() -> None:
-        # When etcd repairs a torn WAL, it frees the preallocated rest, which would end the fault.
-        run_out_of_space()
         member.start()
+        run_out_of_space()
 
     run_out_of_space()
     keep_doing(restart, restart_seconds)
